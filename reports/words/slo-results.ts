@@ -55,7 +55,7 @@ export function adviceFor(slo: SloFacts): string | undefined {
     return "run the drill again on a machine that is less busy";
   switch (basis.code) {
     case "until-undo":
-      return "find out why nothing took over, and give the fault a longer “for”; if no failover is expected, add “outageUntilUndo: expected” to the SLO";
+      return "give the fault a longer “for”, to see whether anything takes over within the SLO's limit; if no failover is expected, add “outageUntilUndo: expected” to the SLO";
     case "not-recovered":
       return basis.untilSurgeEnd ? "make the surge last longer with “for”" : undefined;
     case "silent-agent":

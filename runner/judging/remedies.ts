@@ -12,6 +12,8 @@ interface Evidence {
   readonly failure?: string | undefined;
   /** The service was down, or a pod is known to be the cause: no retry setting explains that. */
   readonly isBeyondRetries?: boolean;
+  /** The errors began when a new pod joined the Service, and not when an old one stopped. */
+  readonly isOfNewPod?: boolean;
   /** Requests were still failing when the fault was undone. */
   readonly isUntilUndo?: boolean;
 }
@@ -42,7 +44,7 @@ function fits(
   { failure, isBeyondRetries, ...seen }: Evidence,
 ): boolean {
   if (symptom !== seen.symptom || ((retries ?? isBrief) && isBeyondRetries)) return false;
-  if (isLasting && !seen.isUntilUndo) return false;
+  if ((isLasting && !seen.isUntilUndo) || (isBrief && seen.isOfNewPod)) return false;
   if (symptom !== "failed-requests") return true;
   const { http = Infinity, httpClass } = statusOfFailure(failure);
   // A service that answers, but not as expected, is not missing.
@@ -65,6 +67,7 @@ function evidenceOf({ form, probe: name, causedBy, untilUndo }: SloFacts, { prob
   return {
     symptom: "failed-requests",
     failure: mostFailed(failuresOf(windows)),
+    isOfNewPod: causedBy?.code === "new-pod-suspected",
     isUntilUndo: untilUndo !== undefined,
     isBeyondRetries: wasDown || ["pod-waits", "pod-not-created", "pod-fails"].includes(causedBy?.code ?? ""),
   };

@@ -46,6 +46,13 @@ describe("the fields of a verdict", () => {
     assert.deepEqual(adviceFor("a", "b"), ["keep only one disruption budget for these pods"]);
   });
 
+  it("name the Service that a surge went to", () => {
+    const surge = { probe: facts.probes[0]!.name, baseRate: 20, peakRate: 60, rampMs: 0, sent: 600, scheduled: 600 };
+    const probes = [{ ...facts.probes[0]!, service: "shop/web" }];
+    const [line] = faultField({ ...facts, probes, faults: [{ ...fault, surge }] } as RunFacts);
+    assert.match(line!, /^the load was raised from 20 to 60 .*; it went to Service shop\/web$/);
+  });
+
   it("never put a recovery after the end of the run", () => {
     const targets = [{ ...facts.targets[0]!, back: { min: 2_000, max: 29_000 } }];
     const lines = recoveryField({ ...facts, targets, run: { ...facts.run, endMs: 22_000 } });

@@ -34,12 +34,16 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
         why: qualificationInWords(doubt).why,
         next: "give the drill a probe that sends requests, and an SLO on it",
       };
-    case "no-effect":
-      return {
-        says: `${name} ${fault!.effect!.value === "hit-nothing" ? "hit nothing" : "was not seen to take effect"}`,
-        why: `${fault!.effect!.value === "hit-nothing" ? "" : "its check found: "}${effectOf(fault!, fault!.effect!)}`,
-        next: `find out why no effect of ${name} was seen, and run the drill again`,
-      };
+    case "no-effect": {
+      const found = effectOf(fault!, fault!.effect!);
+      return fault!.effect!.value === "hit-nothing"
+        ? { says: `${name} hit nothing`, why: found, next: "remove what spared its targets, and run the drill again" }
+        : {
+            says: `${name} was not seen to take effect`,
+            why: `its check found: ${found}`,
+            next: `find out why no effect of ${name} was seen, and run the drill again`,
+          };
+    }
     case "missed-moment":
       return {
         says: `fault “${doubt.fault}” was not seen to hit ${doubt.moment}`,

@@ -97,7 +97,10 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const isUnnoticed = run.verdict.doubts.some((one) => one.code === "unnoticed" && one.fault === first.id);
   if (isUnnoticed && planned?.runs === undefined) return `${attempt(who)}, but nothing shows that it took effect`;
   if (run.verdict.basis.code === "not-drained" && first.spared.length > 0) return `${attempt(who)}, but did not finish`;
-  if (first.surge) return `${surgeInWords(first)} ${whenOf(steps, at, run)}`;
+  if (first.surge) {
+    const service = run.probes.find(({ name }) => name === first.surge!.probe)?.service;
+    return clauses(`${surgeInWords(first)} ${whenOf(steps, at, run)}`, service && `it went to Service ${service}`);
+  }
 
   const { participle, lastingParticiple = participle, clause } = faultTraits(first.kind, run).wording ?? {};
   const isReduced = run.notes.some(({ fact }) => fact.code === "reduced" && fact.fault === id);

@@ -83,7 +83,11 @@ function undoOf(run: RunFacts): Maybe {
   const reversed = run.faults.filter((fault) => !fault.open && !fault.surge && wasReversed(fault, run));
   if (run.verdict.basis.code === "undone-later") return "a later clean-up undid the faults, and verified the undo";
   if (run.measured || run.run.outcome === null || run.faults.some(({ open }) => open)) return undefined;
-  const isInDoubt = isSeenDown(run) || run.verdict.basis.code === "not-drained";
+  // That pods have moved doesn't show that their nodes take pods again.
+  const isUnfinishedDrain =
+    run.verdict.basis.code === "not-drained" ||
+    (run.run.outcome !== "finished" && reversed.some((fault) => plannedAct(fault, run)?.movesTargets));
+  const isInDoubt = isSeenDown(run) || isUnfinishedDrain;
   const hasResponded = run.responses?.given.some((response) => !response.open && wasReversed(response, run));
   return (
     (hasResponded || reversed.some(({ tookMs }) => tookMs !== undefined) || (reversed.length > 0 && isInDoubt)) &&

@@ -43,6 +43,7 @@ describe("the remedies of a broken run", () => {
     const after = (lengthMs: number): string[] =>
       changesFor(http, { ...failing({ refused: 9 }), outages: [{ start: { max: 0 }, lengthMs }] }, {}, brief);
     assert.deepEqual([after(2_000), after(20_000)], [["a sleep"], []]);
+    assert.deepEqual(changesFor(http, failing({ "5xx": 9 }), { causedBy: { code: "new-pod-suspected" } }, brief), []);
   });
 
   it("leave out one for lasting failures if they ended before the undo", () => {
