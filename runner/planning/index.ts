@@ -28,7 +28,8 @@ export { absentFrom, lookActions, mayExec, powersOf, rightsOf, undoRightsOf } fr
 export { planFault, takenAtOnce, without, withZones } from "./plan.ts";
 export { lastingDamage } from "./repeats.ts";
 export { describeSum, isHealthy, quorumSum } from "./quorum.ts";
-export { discover, patiently, prepare, requireVerifiedTls, responseRefusals, type Prepared } from "./prepare.ts";
+export { discover, patiently, prepare, responseRefusals, type Prepared } from "./prepare.ts";
+export { requireVerifiedTls } from "./verified-tls.ts";
 export { proposeLimits } from "./propose-limits.ts";
 export { addHarnessRules, bindingsFor, rolesFor, RuleSet, type Account, type Role, type Subject } from "./roles.ts";
 export { denialOfPod, namespacesHit, optInCommandsFor, targetPolicyRefusals } from "./target-policy.ts";

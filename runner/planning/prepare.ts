@@ -9,7 +9,6 @@ import {
   exitCodes,
   ExpectedError,
   messageOf,
-  Refused,
   withDeadline,
   type Clock,
   type Counterpart,
@@ -25,7 +24,6 @@ import {
   askAws,
   askOnce,
   takeInventory,
-  unverifiedLinks,
   withGroups,
   type Identity,
   type Launch,
@@ -43,7 +41,7 @@ import { replacementWarnings, unreadableHealthChecks } from "./group-protection.
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
 import { currentRefusals } from "./edited-policy.ts";
-import { changesByProbes, tlsNotVerified } from "./guard.ts";
+import { changesByProbes } from "./guard.ts";
 import { observerRefusals, observersInWords, suitObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { optedInWarnings } from "./plan.ts";
@@ -457,19 +455,4 @@ function tooLong(id: string, { respond = [] }: Scenario, { name, maxFaultMinutes
   return [
     `response ${id} would last ${formatDuration(lastsMs)}, but environment ${name} allows ${maxFaultMinutes} min (maxFaultMinutes); give it a shorter "for"`,
   ];
-}
-
-/**
- * Returns the connections without verified TLS. Called before any is made: credentials can't be unsent.
- *
- * @throws Refused if the environment is protected
- */
-export async function requireVerifiedTls(
-  world: World,
-  variables: NodeJS.ProcessEnv,
-): Promise<readonly UnverifiedLink[]> {
-  const unverified = await unverifiedLinks(world, variables);
-  const refusals = tlsNotVerified({ environment: world.environment, unverified });
-  if (refusals.length > 0) throw new Refused(refusals);
-  return unverified;
 }

@@ -47,9 +47,17 @@ describe("the fields of a verdict", () => {
   });
 
   it("name the Service that a surge went to", () => {
-    const surge = { probe: facts.probes[0]!.name, baseRate: 20, peakRate: 60, rampMs: 0, sent: 600, scheduled: 600 };
+    const surge = {
+      probe: facts.probes[0]!.name,
+      baseRate: 20,
+      peakRate: 60,
+      rampMs: 0,
+      fromMs: 0,
+      sent: 600,
+      scheduled: 600,
+    };
     const probes = [{ ...facts.probes[0]!, service: "shop/web" }];
-    const [line] = faultField({ ...facts, probes, faults: [{ ...fault, surge }] } as RunFacts);
+    const [line] = faultField({ ...facts, probes, faults: [{ ...fault, surge }] });
     assert.match(line!, /^the load was raised from 20 to 60 .*; it went to Service shop\/web$/);
   });
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Refused } from "../../../runner/core/index.ts";
-import { requireVerifiedTls } from "../../../runner/planning/prepare.ts";
+import { requireVerifiedTls } from "../../../runner/planning/verified-tls.ts";
 import { sampleAws } from "../sample-platform.ts";
 import { worldOf } from "./worlds.ts";
 import { writeKubeconfig } from "./kubernetes/server.ts";

@@ -1,0 +1,18 @@
+import { Refused } from "../core/index.ts";
+import { unverifiedLinks, type UnverifiedLink, type World } from "../platform/index.ts";
+import { tlsNotVerified } from "./guard.ts";
+
+/**
+ * Returns the connections without verified TLS. Called before any is made: credentials can't be unsent.
+ *
+ * @throws Refused if the environment is protected
+ */
+export async function requireVerifiedTls(
+  world: World,
+  variables: NodeJS.ProcessEnv,
+): Promise<readonly UnverifiedLink[]> {
+  const unverified = await unverifiedLinks(world, variables);
+  const refusals = tlsNotVerified({ environment: world.environment, unverified });
+  if (refusals.length > 0) throw new Refused(refusals);
+  return unverified;
+}
