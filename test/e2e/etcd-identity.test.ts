@@ -48,8 +48,10 @@ async function setUp(probe: string) {
   const start = () => startFiredrill(["run", ...files, "--yes"], { cwd });
   const during = ["during", ...files.slice(1), "--probe", probe, "--", ...environment.commands.wait.run];
   async function runWhile(act: () => Promise<unknown> | string, command = "run") {
-    const { ended } = command === "run" ? start() : startFiredrill(during, { cwd });
-    await eventually("the fault", () => existsSync(join(cwd, "begun")), patiently);
+    const { child, ended } = command === "run" ? start() : startFiredrill(during, { cwd });
+    const hasBegun = (): boolean => existsSync(join(cwd, "begun"));
+    await eventually("the fault", () => hasBegun() || child.exitCode !== null, patiently);
+    if (!hasBegun()) assert.fail(`the run ended before its fault: ${JSON.stringify(await ended)}`);
     await act();
     writeFileSync(join(cwd, "done"), "");
     return ended;
@@ -75,12 +77,10 @@ describe("an etcd that answers after a fault", function () {
       const leaders = (): Set<string> => new Set(etcd.endpoints.map((one) => fieldOf(one, "Leader")));
       const ended = await runWhile(async () => {
         await Promise.all([0, 1, 2].map((member) => etcd.kill(member)));
-        flags.push("--force-new-cluster");
-        const isSplit = (): boolean => {
-          // etcd 3.4 may exit at its first start with that flag.
-          for (const member of [0, 1, 2]) if (!etcd.isRunning(member)) etcd.start(member);
-          return leaders().size === 3 && !leaders().has("0");
-        };
+        // A member exits if it reaches a former peer, which tells it that it has been removed. So their ports change.
+        flags.push("--force-new-cluster", "--listen-peer-urls", "http://127.0.0.1:0");
+        for (const member of [0, 1, 2]) etcd.start(member);
+        const isSplit = (): boolean => leaders().size === 3 && !leaders().has("0");
         await eventually("three leaders", isSplit, { ...patiently, retryErrors: true });
       });
       expectEnded(exitCode, ["run"], ended);
