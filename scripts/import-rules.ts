@@ -15,6 +15,22 @@ export interface Violation {
   message: string;
 }
 
+/** The definitions on which the runner and the reports must agree. */
+const SHARED_WITH_REPORTS = [
+  "runner/core/advice.ts",
+  // What a kind was in an older run.
+  "runner/core/recorded-traits.ts",
+  // The status in a failure's key.
+  "runner/core/call-outcomes.ts",
+  // Which cells of a survey pass.
+  "runner/core/survey-cells.ts",
+  // What counts as slow.
+  "runner/core/slowdowns.ts",
+  // The format of the ids of fault steps and of workloads.
+  "runner/core/fault-step.ts",
+  "runner/core/workload-ref.ts",
+];
+
 /** The product's folders: which of our other folders each may import, and why no others. */
 const FOLDERS: Record<string, { mayImport: string[]; why: string }> = {
   scenarios: {
@@ -260,16 +276,7 @@ function judge(path: string, found: Import, dependencies: string[], tools: strin
       rule.mayImport.length === 0 ? "nothing of ours" : rule.mayImport.map((name) => `${name}/`).join(", ");
     return `${from}/ may import ${allowed}, not ${target}: ${rule.why}`;
   }
-  if (from === "reports" && target === "runner/core/advice.ts") return undefined;
-  if (from === "reports" && UNITS.files.includes(target)) return undefined;
-  // The judge and the words must agree on what a kind was in an older run.
-  if (from === "reports" && target === "runner/core/recorded-traits.ts") return undefined;
-  // The judge and the reports must read the same status in a failure's key.
-  if (from === "reports" && target === "runner/core/call-outcomes.ts") return undefined;
-  // The exit code of a survey and its reports must agree on which cells pass.
-  if (from === "reports" && target === "runner/core/survey-cells.ts") return undefined;
-  // The ids of fault steps and of workloads have one format.
-  if (from === "reports" && /^runner\/core\/(?:fault-step|workload-ref)\.ts$/.test(target)) return undefined;
+  if (from === "reports" && [...UNITS.files, ...SHARED_WITH_REPORTS].includes(target)) return undefined;
   const wordless = WORDLESS.find((folder) => path.startsWith(folder));
   const unit =
     wordless && (roomOf(target) === "core" || to === "scenarios")

@@ -38,6 +38,7 @@ export function expectationLines(expects: readonly Expectation[]): string[] {
 }
 
 export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan): string[] {
+  const endsEarly = scenario.undoEarly === true && uptimeSlos(scenario).length > 0;
   const byEnd = Map.groupBy([...faults, ...responses], (fault) => {
     const isResponse = responses.includes(fault);
     if (isKill(fault)) return isResponse ? "none" : "none; the platform has to recover by itself";
@@ -47,7 +48,7 @@ export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan):
     if (!fault.hold) return "when the last fault ends";
     const { minMs, maxMs } = fault.hold;
     if (minMs === 0) return `once every probe is good, or after ${time(maxMs)} at the latest`;
-    return `after ${time(minMs)}${maxMs > minMs ? `, or up to ${time(maxMs)} while a probe is failing` : ""}`;
+    return `after ${time(minMs)}${maxMs > minMs ? `, or up to ${time(maxMs)} while a probe is failing${endsEarly ? " and no early undo applies" : ""}` : ""}`;
   });
   return [...byEnd].map(([end, some]) => `${some.map(({ id }) => id).join(", ")}: ${end}`);
 }

@@ -53,7 +53,14 @@ export function trialLines(trials: readonly ProbeTrial[]): string[] {
   ];
 }
 
-function linesOf({ probe, addresses, timeoutMs, skipped, sideEffect = "writes", answers }: ProbeTrial): string[] {
+function linesOf({
+  probe,
+  addresses,
+  timeoutMs,
+  skipped,
+  sideEffect = "creates test data, which it removes again",
+  answers,
+}: ProbeTrial): string[] {
   const at = addresses.length === 0 ? "" : ` (${listed(addresses, 1)})`;
   if (skipped) {
     const why = {

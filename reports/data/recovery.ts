@@ -1,5 +1,6 @@
 // What a run saw of the recovery, taken together over its targets, probes and faults.
 import type { Bar } from "../../runner/core/index.ts";
+import { slowSpells } from "../../runner/core/slowdowns.ts";
 import type { JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
 import { wasReversed } from "./faults.ts";
 import { watchedProbes } from "./probes.ts";
@@ -80,4 +81,10 @@ export function endedWithUndo(run: RunFacts): boolean {
     outcome === "interrupted" &&
     run.faults.some((fault) => wasReversed(fault, run) && endMs - fault.undone!.atMs < settlesMs)
   );
+}
+
+/** Undefined for a run that ended early, since it didn't wait for a slowdown to end. */
+export function lastSlowSpell(run: RunFacts): ReturnType<typeof slowSpells>[number] | undefined {
+  const spells = run.run.outcome === "finished" ? watchedProbes(run).flatMap(slowSpells) : [];
+  return spells.toSorted((a, b) => b.end.max - a.end.max)[0];
 }

@@ -19,7 +19,7 @@ import { zeroTimeOf } from "../data/times.ts";
 import { visible } from "../escaping/untrusted.ts";
 import type { LaneReading, Readings } from "./browser/time.ts";
 import { faultSpan } from "./fault-span.ts";
-import { slowdowns, usualGapMs } from "../data/slowdowns.ts";
+import { slowdowns, usualGapMs } from "../../runner/core/slowdowns.ts";
 import { hasLatencyLane, inTimes } from "./latency.ts";
 import { andMore, cell, html, Markup, name, rowHead, tableHead } from "./markup.ts";
 import { answeredIn, dueIn, spanOf } from "./requests.ts";

@@ -2,7 +2,7 @@ import { scaleLog } from "d3-scale";
 import { time } from "../../runner/core/durations.ts";
 import type { LatencySummary } from "../../runner/core/index.ts";
 import type { JudgedProbe, JudgedStream, LatencySlice } from "../../runner/judging/index.ts";
-import { slowdowns, usualGapMs, type Slowdown } from "../data/slowdowns.ts";
+import { slowdowns, usualGapMs, type Slowdown } from "../../runner/core/slowdowns.ts";
 import { chartWords } from "../words/requests.ts";
 import { anchorAt, block, laneRow, percent, stairs, stretched, verticalScale, type View } from "./lanes.ts";
 import { html, type Markup } from "./markup.ts";

@@ -61,7 +61,7 @@ export function adviceFor(slo: SloFacts): string | undefined {
     case "silent-agent":
       return `let roleLookups.${basis.role} ask the server itself`;
     case "not-read-back":
-      return "check by hand whether those writes are gone, or the probe only failed to read them";
+      return "check by hand whether acknowledged writes are missing";
     case "no-pairs":
       return "use fewer keys, or a higher rate";
     case "copies-unseen":

@@ -79,6 +79,7 @@ export {
   uniqueName,
   type Bar,
 } from "./counts.ts";
+export { slowSpells } from "./slowdowns.ts";
 export { inMinutes, roughTime, rounded, time } from "./durations.ts";
 export {
   asBadFile,

@@ -7,11 +7,12 @@ export const remedySchema = z.object({
     .enum(["failed", "slow"])
     .optional()
     .describe("It is a retry of such requests, which doesn't help with other failures or with an outage"),
-  isBrief: z
-    .literal(true)
+  timing: z
+    .enum(["brief", "until-undo"])
     .optional()
-    .describe("It only explains failures of a few seconds, and none that a pod is known to have caused"),
-  isLasting: z.literal(true).optional().describe("It only explains failures that go on until the fault is undone"),
+    .describe(
+      "It only explains failures of a few seconds that no pod is known to have caused, or those that go on until the fault is undone",
+    ),
   cause: z.string().describe("Why the platform probably behaved like that"),
   change: z.string().describe("What to set, and what to consider first"),
   command: z.string().optional().describe("The shell commands that set it, one per line"),

@@ -79,7 +79,8 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
   const loads = history.loads.map((load) => judgedLoad(load, history));
   const url = reportUrl(started.environment, started.run);
   const callers = judgeCallers(history, slos);
-  const verdict = verdictOf(history, slos, records, callers);
+  const probes = history.probes.map((probe) => judgedProbe(probe, history));
+  const verdict = verdictOf(history, { slos, records, probes, callers });
   const measured = measuredIn(history);
   const undoneEarly = undoneEarlyIn(history);
   const capacity = judgeCapacity(history.capacity);
@@ -133,7 +134,7 @@ export function judgeHistory(read: History, { recorded, observations = false }: 
     ...(responses ? { responses } : {}),
     ...(measured ? { measured } : {}),
     targets: records,
-    probes: history.probes.map((probe) => judgedProbe(probe, history)),
+    probes,
     ...(observers && { observers }),
     ...(callers && { callers }),
     ...holderTimelines(milestones, endMs),

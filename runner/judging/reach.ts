@@ -1,8 +1,8 @@
 /** Whether anything shows that the faults reached what the SLOs are about. */
-import { idInDrill, linkName, maxLinkNames, type Link } from "../core/index.ts";
+import { idInDrill, linkName, maxLinkNames, slowSpells, type Link } from "../core/index.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { faultBar } from "./fault-times.ts";
-import type { SloFacts } from "./judged-run.ts";
+import type { JudgedProbe, SloFacts } from "./judged-run.ts";
 import { isMeasured, type FaultHistory, type History, type StreamHistory } from "./run-history.ts";
 
 export interface Unreached {
@@ -16,12 +16,19 @@ export interface Unreached {
 
 const reached: Unreached = { targets: [], isOpaque: false, slos: [] };
 
-export function unreachedOf(history: History, slos: readonly SloFacts[], records: readonly TargetFacts[]): Unreached {
+export function unreachedOf(
+  history: History,
+  slos: readonly SloFacts[],
+  records: readonly TargetFacts[],
+  probes: readonly JudgedProbe[],
+): Unreached {
   const faults = history.faults.filter((fault) => fault.injectedMs !== null && !isMeasured(fault));
   const links = history.plan?.links ?? [];
   if (history.rules < 5 || faults.length === 0 || links.length === 0) return reached;
   const fromMs = Math.min(...faults.map((fault) => faultBar(fault).min));
+  // A probe notices a fault by failing, or by a lasting slowdown. A single slow answer may be chance.
   const hasNoticed = (probe: string): boolean =>
+    probes.some((one) => one.name === probe && slowSpells(one).length > 0) ||
     history.probes.some(
       ({ name, streams }) =>
         name === probe &&

@@ -34,17 +34,15 @@ export function remediesOf(history: History, slos: readonly SloFacts[], callers?
     .filter(({ id }) => injectionsOf(id, faults).some(({ injectedMs }) => injectedMs !== null))
     .flatMap(({ remedies = [] }) => remedies)
     // With several faults, the timing of the failures may be that of another one.
-    .filter(({ isBrief, isLasting }) => !(isBrief ?? isLasting) || plan?.faults.length === 1)
+    .filter(({ timing }) => timing === undefined || plan?.faults.length === 1)
     .filter((remedy) => seen.some((evidence) => fits(remedy, evidence)));
   return [...new Map(fitting.map((remedy) => [remedy.command ?? remedy.change, remedy])).values()];
 }
 
-function fits(
-  { symptom, retries, isBrief, isLasting }: Remedy,
-  { failure, isBeyondRetries, ...seen }: Evidence,
-): boolean {
-  if (symptom !== seen.symptom || ((retries ?? isBrief) && isBeyondRetries)) return false;
-  if ((isLasting && !seen.isUntilUndo) || (isBrief && seen.isOfNewPod)) return false;
+function fits({ symptom, retries, timing }: Remedy, { failure, isBeyondRetries, ...seen }: Evidence): boolean {
+  if (symptom !== seen.symptom || (retries && isBeyondRetries)) return false;
+  if (timing === "brief" && (isBeyondRetries || seen.isOfNewPod)) return false;
+  if (timing === "until-undo" && !seen.isUntilUndo) return false;
   if (symptom !== "failed-requests") return true;
   const { http = Infinity, httpClass } = statusOfFailure(failure);
   // A service that answers, but not as expected, is not missing.

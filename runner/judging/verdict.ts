@@ -6,7 +6,7 @@ import type { Breach, Doubt, VerdictBasis } from "./facts/run.ts";
 import type { TargetFacts } from "./facts/targets.ts";
 import { missedFailovers } from "./failovers.ts";
 import { faultBar, hitBar } from "./fault-times.ts";
-import type { SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
+import type { JudgedProbe, SloFacts, VerdictFacts, VerdictValue } from "./judged-run.ts";
 import { failedLogins } from "./logins.ts";
 import { missedMoments } from "./moments.ts";
 import { withoutGone } from "./observers.ts";
@@ -23,17 +23,20 @@ import { uncheckedOf } from "./unchecked.ts";
 import { notTogether, tooShort } from "./timing.ts";
 import { sloMet } from "./waterfall.ts";
 
+/** The parts of a run that are judged before its verdict. */
+interface Judged {
+  readonly slos: readonly SloFacts[];
+  readonly records: readonly TargetFacts[];
+  readonly probes: readonly JudgedProbe[];
+  readonly callers: CallersFacts | undefined;
+}
+
 /**
  * The worst SLO's verdict, but never `held` if the run was cut short, its journal has gaps, or there is a doubt.
  * Failures while nothing was hit say nothing about the drill. The exit code follows the verdict, unless the way the run
  * ended matters more.
  */
-export function verdictOf(
-  history: History,
-  slos: readonly SloFacts[],
-  records: readonly TargetFacts[],
-  callers?: CallersFacts,
-): VerdictFacts {
+export function verdictOf(history: History, { slos, records, callers, probes: judgedProbes }: Judged): VerdictFacts {
   const outcome = history.ended?.outcome ?? null;
   const worst: VerdictValue =
     (["broken", "inconclusive"] as const).find((value) => slos.some((slo) => slo.verdict === value)) ?? "held";
@@ -84,7 +87,7 @@ export function verdictOf(
   const notDrained = failedDrain(history);
   const value =
     breach?.afterFault || lostProxy || notDrained ? "broken" : breach && judged === "held" ? "inconclusive" : judged;
-  const unreached = value === "held" ? unreachedOf(history, slos, records) : undefined;
+  const unreached = value === "held" ? unreachedOf(history, slos, records, judgedProbes) : undefined;
   const qualifications = unreached ? qualificationsOf(history, callers, unreached) : [];
   const keySlo = keySloOf(slos, value);
   const remedies = value === "broken" ? remediesOf(history, slos, callers) : [];

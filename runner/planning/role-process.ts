@@ -31,7 +31,7 @@ export function doubtsAbout(
   return {
     objections: [],
     caveats: [
-      `${name} may not be the ${role}, as the same program listens on ports ${listed(all.map(String), 4)} there; add ports to roleLookups.${role}`,
+      `the machine of ${name} holds the role ${role}, but runs that program on ports ${listed(all.map(String), 4)}; to be sure that the right process is hit, add ports to roleLookups.${role}`,
     ],
   };
 }

@@ -119,7 +119,7 @@ export default defineProbe({
     const text = await plan(0, probes, { kubernetes: { kubeconfig: api.kubeconfig, context: "local" } });
     assert.match(text, /object \(.*\): good/);
     assert.match(text, /nodes \(Kubernetes API\): good/);
-    assert.match(text, /lease: not tried, as it writes/);
+    assert.match(text, /lease: not tried, as it creates test data, which it removes again/);
   });
 
   it("has the answers in --json, and the same hash without them", async () => {

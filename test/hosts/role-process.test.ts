@@ -63,7 +63,10 @@ describe("a role on hosts that run two Redis servers each", () => {
     // In hexadecimal, the command doesn't show its port.
     const hidden = userWith(hosts, ["sh", "-c", 'redis-cli -h "$0" -p $((0x18ec)) role', "$address"]);
     const planned = await hidden.user.expectExit(0, "plan", hidden.drill, ...env);
-    assert.match(planned.stdout.replaceAll(/\s+/g, " "), /may not be the primary, .* add ports to roleLookups.primary/);
+    assert.match(
+      planned.stdout.replaceAll(/\s+/g, " "),
+      /holds the role primary, but .* add ports to roleLookups.primary/,
+    );
 
     const each = userWith(hosts, ["redis-cli", "-h", "$address", "-p", "$port", "role"], { ports });
     await each.user.expectExit(0, "run", each.drill, ...env, "--yes");

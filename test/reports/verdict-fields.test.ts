@@ -3,6 +3,7 @@ import { total } from "../../reports/data/probes.ts";
 import { failedDrain } from "../../reports/words/verdict/drain.ts";
 import { faultField } from "../../reports/words/verdict/fault.ts";
 import { impactField, userImpact } from "../../reports/words/verdict/impact.ts";
+import { nextField } from "../../reports/words/verdict/next.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
 import commandProbe from "../../runner/probes/custom/command/command.ts";
@@ -231,7 +232,29 @@ describe("the fields of a verdict", () => {
     const writes = [{ error: "403", lost: none, duplicated: none }] as unknown as RunFacts["writes"];
     const [exception, state] = recoveryField({ ...facts, writes });
     assert.match(state!, /^everything else had recovered/);
-    assert.equal(exception, "the writes could not be read back");
+    assert.equal(exception, "acknowledged writes may be lost, as they could not be read back");
+    assert.ok(
+      nextField({ ...facts, writes }, { says: "" }).includes("check by hand whether acknowledged writes are missing"),
+    );
+  });
+
+  it("say why writes were not read back", () => {
+    const writes = [{ noun: "order", readBack: "none", missing: { count: 0 } }] as unknown as RunFacts["writes"];
+    const after = (outcome: "finished" | "interrupted"): string =>
+      notTested({ ...facts, writes, run: { ...facts.run, outcome } });
+    assert.match(after("interrupted"), /^whether orders were lost, as the run ended before it read them back$/m);
+    assert.match(after("finished"), /^whether orders were lost, as they could not all be read back$/m);
+  });
+
+  it("suggest an autoscaler probe only if a surge broke an SLO and nothing watched the scaling", () => {
+    const slo = { ...facts.slos[0]!, verdict: "broken" } as const;
+    const surged = { ...facts, slos: [slo], faults: [{ ...fault, surge: { probe: slo.probe } }] } as unknown as RunFacts;
+    const suggests = (run: RunFacts): boolean =>
+      nextField(run, { says: "" }).some((line) => line.includes("autoscaler"));
+    assert.ok(suggests(surged));
+    assert.ok(!suggests({ ...surged, scaling: [] }));
+    assert.ok(!suggests({ ...surged, slos: facts.slos }));
+    assert.ok(!suggests({ ...surged, faults: facts.faults }));
   });
 
   it("don't give a length to a split brain that an interrupted run left", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
-import { slowestRequestMs } from "../../reports/data/slowdowns.ts";
+import { slowestRequestMs } from "../../runner/core/slowdowns.ts";
 import { briefLines, fieldsOf } from "../../reports/words/verdict/fields.ts";
 import { impactField } from "../../reports/words/verdict/impact.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";

@@ -9,7 +9,7 @@ import { sentBy, subjectOf, watchedBy, type Subject } from "../probes.ts";
 import { parseStreamName } from "../../data/stream-name.ts";
 import { total } from "../../data/probes.ts";
 import { lengthInWords } from "../times.ts";
-import { slowSpells } from "../../data/slowdowns.ts";
+import { slowSpells } from "../../../runner/core/slowdowns.ts";
 import { type ProbeFailures, failuresOf } from "../../data/outages.ts";
 
 export interface Harm extends ReturnType<typeof watchedBy>, ProbeFailures {

@@ -25,7 +25,7 @@ import {
   type Harm,
 } from "./harm.ts";
 import { isHarmed } from "../../data/outages.ts";
-import { slowestRequestMs } from "../../data/slowdowns.ts";
+import { slowestRequestMs } from "../../../runner/core/slowdowns.ts";
 import { sloClause } from "./slo.ts";
 
 /**
@@ -206,7 +206,10 @@ function failedPublishes(harm: Harm, run: RunFacts): string | undefined {
   const { publishes } = harm.probe;
   return (
     publishes &&
-    labelled(harm, `${publishes.failed} of ${publishes.sent} events since ${originOf(run)} were not acknowledged`)
+    labelled(
+      harm,
+      `${publishes.failed} of ${publishes.sent} events since ${originOf(run)} ${was(publishes.failed)} not acknowledged`,
+    )
   );
 }
 

@@ -1,7 +1,7 @@
 // The field Next: what the reader should do, the most urgent first.
 import { advice } from "../../../runner/core/advice.ts";
 import { commandLines } from "../../../runner/core/command-lines.ts";
-import type { RunFacts } from "../../../runner/judging/index.ts";
+import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { actsOf, cleanedUpBy } from "../../data/faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
@@ -23,10 +23,13 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
     stale && `stop sending clients to member ${stale} until you know why it was stale`,
     run.writes?.some(({ lost }) => lost.count > 0) && "find out why writes were lost; the report lists their ids",
+    run.writes?.some(({ error }) => error !== undefined) && "check by hand whether acknowledged writes are missing",
     ...next,
     qualifications.some(({ code }) => code === "command-failed") &&
       "find out why your command failed, and whether it left its work unfinished",
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).next),
+    isUnexplainedOverload(run) &&
+      "add capacity or, if the service should have scaled, add an autoscaler probe to see why it did not",
     ...remedies.map(
       ({ change, command }) =>
         `try ${change}${command === undefined ? "" : `; to apply it, run:${commandLines(...command.split("\n"))}`}`,
@@ -39,4 +42,11 @@ function whatToCheck(run: RunFacts): Maybe {
   // Older rules did not wait for targets.
   const isUnconfirmed = missingAtEnd(run).length > 0 || (run.run.rules >= 3 && unconfirmed(run).length > 0);
   return (run.run.outcome === null || isUnconfirmed) && "check that the platform has recovered";
+}
+
+/** A surge was too much for the service, and no probe watched whether it scaled. */
+function isUnexplainedOverload({ faults, slos, scaling }: RunFacts): boolean {
+  const isOverloaded = ({ probe, verdict }: SloFacts): boolean =>
+    verdict === "broken" && faults.every(({ surge }) => surge?.probe === probe);
+  return scaling === undefined && faults.length > 0 && slos.some(isOverloaded);
 }

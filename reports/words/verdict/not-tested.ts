@@ -15,7 +15,6 @@ import { scalingInWords } from "../scaling.ts";
 import { aside, said, type Maybe } from "../sentences.ts";
 import { sparedByZone } from "../spared.ts";
 import { longestEarlyOutage } from "../../data/outages.ts";
-import { wasSlowed } from "../../data/slowdowns.ts";
 import { distinctDoubts, doubtInWords } from "./doubts.ts";
 import { harmOf } from "./harm.ts";
 import type { Result } from "./result.ts";
@@ -104,17 +103,17 @@ function rolesNotTested({ failovers = [], elections = [], roles = [], faults, ve
   ];
 }
 
-function writesNotTested({ writes = [], slos }: RunFacts): Maybe[] {
+function writesNotTested({ writes = [], slos, run }: RunFacts): Maybe[] {
+  const why = run.outcome === "finished" ? "they could not all be read back" : "the run ended before it read them back";
+  const unread = (noun: string, error?: string): string =>
+    `whether ${plural(noun)} were lost, as ${why}${aside(error)}`;
   const hasUnreadEvents = slos.some(({ noun, basis }) => !noun && basis.code === "not-read-back");
   const lines = writes.map(({ noun, readBack, missing, error }) => {
     if (missing.count > 0)
       return `whether the last ${count(missing.count, noun, plural(noun))} survived: they were not found, but the reads may lag`;
-    return (
-      readBack !== "complete" &&
-      `whether ${plural(noun)} were lost, as ${readBack === "none" ? "none was" : "not all were"} read back${aside(error)}`
-    );
+    return readBack !== "complete" && unread(noun, error);
   });
-  return [...lines, hasUnreadEvents && "whether events were lost, as not all were read back"];
+  return [...lines, hasUnreadEvents && unread("event")];
 }
 
 /** A database often goes on answering reads while it can't take writes. */
@@ -190,14 +189,13 @@ const places: Readonly<Record<NonNullable<Unchecked["key"]>, string>> = {
 };
 
 /** What was hit and nothing asked. A run that ended early may still say that it recovered, so health always counts. */
-export function uncheckedInWords({ verdict, run, callers, probes }: RunFacts): string[] {
+export function uncheckedInWords({ verdict, run, callers }: RunFacts): string[] {
   const isFinished = run.outcome === "finished";
   const unchecked = verdict.unchecked.filter(({ code }) => isFinished || (run.outcome !== null && code === "health"));
   if (unchecked.length === 0) return [];
   const each = unchecked.flatMap((one) => {
     const { code, names, key } = one;
-    // Answers that got slower show that a probe did notice the fault.
-    if (code === "callers" || (code === "reach" && probes.some(wasSlowed))) return [];
+    if (code === "callers") return [];
     if (code === "ways") return untestedWaysInWords(one);
     if (code === "slos") {
       const quoted = names.map((name) => `“${name}”`);

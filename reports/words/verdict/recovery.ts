@@ -21,13 +21,13 @@ import { aside, calledOf, clauses, said, type Maybe } from "../sentences.ts";
 import { stillFailingAtUndo } from "../slo-results.ts";
 import { originOf } from "../times.ts";
 import { usersOf } from "./impact.ts";
-import { lastSlowSpell } from "../../data/slowdowns.ts";
 import {
   recoveredAfter,
   unconfirmed,
   divergedMembers,
   staleMember,
   hasLostData,
+  lastSlowSpell,
   endedWithUndo,
   passedAgainForMs,
 } from "../../data/recovery.ts";
@@ -52,7 +52,7 @@ export function recoveryField(run: RunFacts): string[] {
     ...failedChecks(run),
     run.run.outcome === "finished" &&
       run.writes?.some(({ error }) => error !== undefined) &&
-      "the writes could not be read back",
+      "acknowledged writes may be lost, as they could not be read back",
     ...notRestored(run),
     slowAfterwards(run, after),
     ...goneForGood(run),

@@ -76,7 +76,7 @@ async function catchUp(input: ReaderInput): Promise<string> {
   if (markers.length === 0) marker = await firstFound(writer.acknowledged.slice(-1), input);
   if (marker !== undefined) return marker;
   throw new Error(
-    `the newest ${noun} was still not found after maxLag (${formatDuration(maxLagMs)}), so the reader may be behind`,
+    `the last acknowledged ${noun} was not found within maxLag (${formatDuration(maxLagMs)}): either it is lost, or the reader is behind`,
   );
 }
 

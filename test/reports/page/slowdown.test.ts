@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { timeAxis, type View } from "../../../reports/page/lanes.ts";
 import { percentileStairs } from "../../../reports/page/latency.ts";
-import { slowdowns, slowSpells } from "../../../reports/data/slowdowns.ts";
-import type { JudgedProbe } from "../../../runner/judging/index.ts";
+import { slowdowns, slowSpells } from "../../../runner/core/slowdowns.ts";
 
 describe("how much slower each second was", () => {
   const second = (atMs: number, p50: number) => ({ atMs, p50, p99: 2 * p50, max: 3 * p50 });
@@ -25,7 +24,7 @@ describe("how much slower each second was", () => {
 describe("a lasting slowdown", () => {
   it("is found after a baseline of a single second", () => {
     const latency = [-500, 500, 1_500, 2_500].map((atMs) => ({ atMs, p50: atMs < 0 ? 10 : 400, p99: 500, max: 500 }));
-    const [spell] = slowSpells({ streams: [{ latency }] } as unknown as JudgedProbe);
+    const [spell] = slowSpells({ streams: [{ latency }] });
     assert.deepEqual([spell?.usualMs, spell?.peakMs, spell?.forMs], [10, 400, 3_000]);
   });
 });

@@ -39,7 +39,7 @@ describe("the remedies of a broken run", () => {
   });
 
   it("leave out one for brief failures after a long outage", () => {
-    const brief = [{ symptom: "failed-requests", isBrief: true, cause: "no preStop", change: "a sleep" }];
+    const brief = [{ symptom: "failed-requests", timing: "brief", cause: "no preStop", change: "a sleep" }];
     const after = (lengthMs: number): string[] =>
       changesFor(http, { ...failing({ refused: 9 }), outages: [{ start: { max: 0 }, lengthMs }] }, {}, brief);
     assert.deepEqual([after(2_000), after(20_000)], [["a sleep"], []]);
@@ -47,13 +47,15 @@ describe("the remedies of a broken run", () => {
   });
 
   it("leave out one for lasting failures if they ended before the undo", () => {
-    const lasting = [{ symptom: "failed-requests", isLasting: true, cause: "no readiness probe", change: "a probe" }];
+    const lasting = [
+      { symptom: "failed-requests", timing: "until-undo", cause: "no readiness probe", change: "a probe" },
+    ];
     const changesWith = (slo: object): string[] => changesFor(http, failing({ timeout: 9 }), slo, lasting);
     assert.deepEqual([changesWith({ untilUndo: { fault: "kill" } }), changesWith({})], [["a probe"], []]);
   });
 
   it("leave out those that rest on timing if the drill has another fault", () => {
-    const brief = { symptom: "failed-requests", isBrief: true, cause: "no preStop", change: "a sleep" };
+    const brief = { symptom: "failed-requests", timing: "brief", cause: "no preStop", change: "a sleep" };
     const history = {
       plan: { faults: [{ id: "evict", remedies: [brief] }, { id: "kill" }] },
       faults: [{ id: "evict", injectedMs: 0 }],

@@ -62,7 +62,7 @@ describe("a probe that writes and reads back", () => {
     service.read = async () => ids;
     const { copies, error } = await finish();
     assert.deepEqual(new Set(copies), new Set([-1]));
-    assert.match(error!, /the reader may be behind/);
+    assert.match(error!, /either it is lost, or the reader is behind/);
   });
 
   for (const replicas of [2, 3, 4])

@@ -137,7 +137,6 @@ export default defineFault({
       etcdMember: members.get(pod.uid),
       ...(kills(spec) ? {} : { survives: true as const, ...silences(spec) }),
     });
-    const action = typeof spec.spec["action"] === "string" ? ` (${spec.spec["action"]})` : "";
     const state = {
       chaos: spec.chaos,
       namespace,
@@ -145,10 +144,11 @@ export default defineFault({
       peers: peers.map(refOfPod),
       spec: secretsOf(world, spec.id).sealSettings(spec.spec),
     };
+    const settings = mainSettings(state.spec);
     plan({
       targets: [...picked, ...peers].map(targetOf),
-      how: [spec.chaos, spec.spec["action"]].filter((one) => typeof one === "string").join(", "),
-      says: `have Chaos Mesh inject ${spec.chaos}${action} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ""} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
+      how: [spec.chaos, ...settings].join(", "),
+      says: `have Chaos Mesh inject ${spec.chaos}${settings.length > 0 ? ` (${settings.join(", ")})` : ""} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ""} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
       ...(kills(spec) && { undoOnlyCleansUp: true as const }),
       waitsMs: injectsWithinMs,
       objections: [
@@ -379,4 +379,15 @@ async function untilInjected(ref: ObjectRef, context: FaultContext): Promise<voi
     }
     await clock.sleep(lookAgainMs, signal);
   }
+}
+
+/** The experiment's action and its amounts, such as `delay` and `latency 200ms`. Other values can be long. */
+function mainSettings(spec: object): string[] {
+  return Object.entries(spec).flatMap(([key, value]: [string, unknown]) => {
+    if (typeof value === "object")
+      return value === null || Array.isArray(value) || /headers$/.test(key) ? [] : mainSettings(value);
+    if (typeof value !== "string" && typeof value !== "number") return [];
+    if (key === "action") return String(value);
+    return /^-?[\d.]+[a-z%]{0,4}$/i.test(String(value)) ? `${key} ${value}` : [];
+  });
 }

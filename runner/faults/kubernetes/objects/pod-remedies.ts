@@ -8,7 +8,7 @@ export function shutdownRemedies(pods: readonly Pod[]): Remedy[] {
   return [
     {
       symptom: "failed-requests",
-      isBrief: true,
+      timing: "brief",
       cause: `${workload} has no preStop hook, so its pods may stop listening while they still get requests`,
       change: `a preStop sleep of a few seconds in ${workload}`,
     },
@@ -22,7 +22,7 @@ export function hangRemedies(pods: readonly Pod[]): Remedy[] {
   return [
     {
       symptom: "failed-requests",
-      isLasting: true,
+      timing: "until-undo",
       cause: `${workload} has no readiness probe, so a pod that hangs goes on getting requests`,
       change: `a readiness probe in ${workload} that makes a request to the application`,
     },

@@ -65,11 +65,12 @@ export default defineFault({
       picked.some((one) => one.namespace === namespace && one.ref === workload),
     );
     const isMeshed = pods.some(({ mesh }) => mesh);
+    const taken = picked.map((one, index) => takenAtOnce(one, live[index]));
     const plan = {
       // No new pod may appear until another fault has brought the injector back.
       ...(isMeshed && { effectWithinMs: context.lastsMs }),
       targets: picked.map((one, index) => ({
-        ...workloadTarget(one, takenAtOnce(one, live[index])),
+        ...workloadTarget(one, taken[index]!),
         survives: true as const,
       })),
       says:
@@ -77,7 +78,7 @@ export default defineFault({
         `strategy allows (not undone); the drill continues once ${controlPlane ? "the old pods are gone" : "the rollout has started"}`,
       objections: picked.flatMap((one, index) => whyNothingRestarts(one, live[index]) ?? []),
     };
-    const keepsServing = picked.every((one, index) => takenAtOnce(one, live[index]) < one.desired);
+    const keepsServing = picked.every((one, index) => taken[index]! < one.desired);
     if (!controlPlane) return context.plan({ ...plan, ...(keepsServing && { remedies: shutdownRemedies(pods) }) });
     const inMesh = withWholeMesh({ ...plan, waitsMs: context.lastsMs }, controlPlane, context);
     context.plan(await withAdvice(inMesh, "control-plane", controlPlane.selected, context));

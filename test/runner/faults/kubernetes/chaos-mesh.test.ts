@@ -23,7 +23,7 @@ describe("chaos-mesh", () => {
     const [one, plan] = await planned(chaosMesh, web);
     assert.equal(
       plan.says,
-      "have Chaos Mesh inject NetworkChaos (delay) into web-1, web-2 in shop (undone by deleting the object, so that Chaos Mesh recovers the pods)",
+      "have Chaos Mesh inject NetworkChaos (delay, latency 200ms) into web-1, web-2 in shop (undone by deleting the object, so that Chaos Mesh recovers the pods)",
     );
     assert.deepEqual(
       plan.targets.map(({ id, survives }) => [id, survives]),

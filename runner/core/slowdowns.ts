@@ -1,7 +1,16 @@
 // How much slower a probe was answered than before the first fault.
-import { sum } from "../../runner/core/counts.ts";
-import type { LatencySlice, JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
-import { watchedProbes } from "./probes.ts";
+import { sum } from "./counts.ts";
+
+/** The latencies of the good answers around a moment. */
+interface LatencySlice {
+  readonly atMs: number;
+  readonly p50: number;
+  readonly max: number;
+}
+
+interface TimedProbe {
+  readonly streams: readonly { readonly latency: readonly LatencySlice[]; readonly requests?: object | undefined }[];
+}
 
 /** The judge's shortest slice, used as the length of an isolated one. */
 const shortestSliceMs = 1_000;
@@ -52,7 +61,7 @@ export function slowdowns(
 const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
 
 /** The slices of each stream in which answers were noticeably slower than before the fault. */
-export function slowSpells({ streams }: JudgedProbe) {
+export function slowSpells({ streams }: TimedProbe) {
   return streams.flatMap(({ latency }) => {
     // One slice is too noisy a baseline for a chart of factors, but enough for a difference this large.
     const { usualMs = 0, slices = [] } = slowdowns(latency, 1) ?? {};
@@ -78,24 +87,13 @@ export function slowSpells({ streams }: JudgedProbe) {
   });
 }
 
-/** Undefined for a run that ended early, since it didn't wait for a slowdown to end. */
-export function lastSlowSpell(run: RunFacts): ReturnType<typeof slowSpells>[number] | undefined {
-  const spells = run.run.outcome === "finished" ? watchedProbes(run).flatMap(slowSpells) : [];
-  return spells.toSorted((a, b) => b.end.max - a.end.max)[0];
-}
-
 /** Users notice a single request that takes this long. */
 const slowRequestMs = 500;
 
 /** The slowest request since the first fault, which a median hides; zero unless it was noticeably slower than before. */
-export function slowestRequestMs({ streams }: JudgedProbe): number {
+export function slowestRequestMs({ streams }: TimedProbe): number {
   const slices = streams.flatMap(({ requests, latency }) => (requests ? latency : []));
   const slowest = (isAfter: boolean): number =>
     slices.reduce((most, { atMs, max }) => (atMs > 0 === isAfter ? Math.max(most, max) : most), 0);
   return slowest(true) >= Math.max(slowRequestMs, noticeable.factor * slowest(false)) ? slowest(true) : 0;
-}
-
-/** Whether answers got noticeably slower after the fault, be it most of them or a single one. */
-export function wasSlowed(probe: JudgedProbe): boolean {
-  return slowSpells(probe).length > 0 || slowestRequestMs(probe) > 0;
 }
