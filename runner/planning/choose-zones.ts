@@ -1,5 +1,5 @@
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
-import type { Select } from "../../scenarios/select.ts";
+import type { Select, ZoneChoice } from "../../scenarios/select.ts";
 import { NothingSelected, seeded, seedFor, type Inventory, type Plan } from "../core/index.ts";
 import {
   describeSelect,
@@ -109,4 +109,22 @@ function zonesWith(select: Select, { kubernetes, ...inventory }: Inventory): str
     select.follower === undefined;
   if (kubernetes && bare) return kubernetes.nodes.map(({ zone }) => zone);
   return matchInstances(machinesIn(inventory), select).map(({ zone }) => zone);
+}
+
+/** The selection of a fault or a probe with the zones that the plan chose in place of each `any`. */
+export function withZones(
+  { select }: { readonly select?: Select | undefined },
+  zones: Plan["zones"],
+): { select?: Select } {
+  if (!select) return {};
+  const chosen = (zone: ZoneChoice | undefined): string | undefined =>
+    typeof zone === "object" ? zones[zone.any] : zone;
+  const { zone, notZone, ...rest } = select;
+  return {
+    select: {
+      ...rest,
+      ...(zone === undefined ? {} : { zone: chosen(zone) }),
+      ...(notZone === undefined ? {} : { notZone: chosen(notZone) }),
+    },
+  };
 }

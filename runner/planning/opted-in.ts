@@ -5,6 +5,7 @@ import {
   isStranger,
   listed,
   matchesPatterns,
+  NothingSelected,
   shortName,
   type Instance,
   type Inventory,
@@ -64,6 +65,14 @@ export function whyLeftOut(spec: FaultSpec, kind: Fault, inventory: Inventory, e
         ]
       : []),
   ];
+}
+
+/** Adds the reasons of {@link whyLeftOut} to a selection that matches nothing. */
+export function withWhatIsLeftOut(error: NothingSelected, reasons: readonly string[]): NothingSelected {
+  if (reasons.length === 0) return error;
+  const { detail, exitCode, subject } = error;
+  const lines = [detail, ...reasons, "AWS may take some time to report new tags"];
+  return new NothingSelected(lines.map((line) => line.trimEnd()).join("\n  "), exitCode, { cause: error, subject });
 }
 
 /**

@@ -1,6 +1,5 @@
 import { formatDuration } from "../../scenarios/duration.ts";
 import { repeatOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
-import type { Select, ZoneChoice } from "../../scenarios/select.ts";
 import {
   count,
   ExpectedError,
@@ -32,13 +31,13 @@ import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
 import { mentioningScope } from "./scope.ts";
 import { placeObservers } from "./observers.ts";
-import { selectableBy, whyLeftOut } from "./opted-in.ts";
+import { selectableBy, whyLeftOut, withWhatIsLeftOut } from "./opted-in.ts";
 import { mayHit, notToChoose } from "./target-policy.ts";
 import { cutOffPods, largestDraw, machineOf, unlistedMachines, zonesLost } from "./blast-radius.ts";
 import { withHolds } from "./fault-duration.ts";
 import { withIssuerTolerances } from "./mesh-issuers.ts";
 import { withLongestTimes } from "./tolerance.ts";
-import { chooseZones } from "./choose-zones.ts";
+import { chooseZones, withZones } from "./choose-zones.ts";
 import { quorumSum } from "./quorum.ts";
 import { withRepeats, worstTurns } from "./repeats.ts";
 import { requireUsableRoles, resolveRoles, targetsBefore, type Earlier } from "./role-selection.ts";
@@ -112,7 +111,9 @@ async function planAll(input: PlanInput): Promise<Plan> {
     const fault = await planOn(free).catch(async (error: unknown) => {
       if (spec.optional && error instanceof NothingSelected)
         return { id: spec.id, why: objectionText(reasonAbout({ kind: "fault", id: spec.id }, error)) };
-      if (!(error instanceof NothingSelected) || spec.overlaps || faults.length === 0) throw error;
+      if (!(error instanceof NothingSelected)) throw error;
+      if (spec.overlaps || faults.length === 0)
+        throw withWhatIsLeftOut(error, optedInWarnings({ ...input, scenario: { ...scenario, faults: [spec] } }, zones));
       // If the selection matches nothing on the whole platform either, `planOn` throws its own error.
       throw hitAlready(spec, await planOn(inventory), faults);
     });
@@ -141,12 +142,14 @@ async function planAll(input: PlanInput): Promise<Plan> {
     scenario.faults.some(({ id, kind }) => kinds.faults[kind]?.hitsZone && skipped.some((one) => one.id === id)) &&
     faults.every(({ targets }) => targets.every(({ kind }) => kind === "database" || kind === "cache"));
   if (missesZone || (faults.length === 0 && skipped.length > 0))
-    throw new NothingSelected(
-      [
-        missesZone ? "no machine or task in the zone can be hit" : "no fault has anything to hit",
-        ...skipped.map(({ id, why }) => `fault ${id}: ${why}`),
-        ...optedInWarnings({ scenario, world, kinds, inventory }, zones),
-      ].join("\n  "),
+    throw withWhatIsLeftOut(
+      new NothingSelected(
+        [
+          missesZone ? "no machine or task in the zone can be hit" : "no fault has anything to hit",
+          ...skipped.map(({ id, why }) => `fault ${id}: ${why}`),
+        ].join("\n  "),
+      ),
+      optedInWarnings(input, zones),
     );
   const responses: PlannedFault[] = [];
   for (const spec of scenario.respond ?? []) responses.push(await planFault({ ...inputFor(spec), isResponse: true }));
@@ -389,24 +392,6 @@ export function without(inventory: Inventory, targets: readonly Target[]): Inven
         nodes: kubernetes.nodes.filter((node) => !gone.has(node.uid)),
       },
     }),
-  };
-}
-
-/** The selection of a fault or a probe with the zones that the plan chose in place of each `any`. */
-export function withZones(
-  { select }: { readonly select?: Select | undefined },
-  zones: Plan["zones"],
-): { select?: Select } {
-  if (!select) return {};
-  const chosen = (zone: ZoneChoice | undefined): string | undefined =>
-    typeof zone === "object" ? zones[zone.any] : zone;
-  const { zone, notZone, ...rest } = select;
-  return {
-    select: {
-      ...rest,
-      ...(zone === undefined ? {} : { zone: chosen(zone) }),
-      ...(notZone === undefined ? {} : { notZone: chosen(notZone) }),
-    },
   };
 }
 

@@ -18,7 +18,7 @@ import {
   type Prediction,
   type ProbeLocation,
 } from "../kinds/index.ts";
-import { withZones } from "./plan.ts";
+import { withZones } from "./choose-zones.ts";
 
 /** Shorter outages are too brief for a plan to predict. */
 const momentMs = 1_000;

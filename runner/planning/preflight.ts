@@ -7,7 +7,8 @@ import type { ProbeLimits } from "../kinds/index.ts";
 import { askOnce, watchCluster, type World } from "../platform/index.ts";
 import { callBudgetWarnings, listingWarnings, type ProbeCalls } from "./call-budget.ts";
 import { needsApproval } from "./logins.ts";
-import { withZones, type PlanInput } from "./plan.ts";
+import { withZones } from "./choose-zones.ts";
+import type { PlanInput } from "./plan.ts";
 import { mentioningScope } from "./scope.ts";
 
 interface PreflightInput extends Required<Pick<PlanInput, "scenario" | "world" | "kinds" | "clock">> {

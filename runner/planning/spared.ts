@@ -12,7 +12,8 @@ import {
 import { runningInstances } from "../kinds/index.ts";
 import { allMachines } from "../platform/index.ts";
 import { machineOf } from "./blast-radius.ts";
-import { withZones, type PlanInput } from "./plan.ts";
+import { withZones } from "./choose-zones.ts";
+import type { PlanInput } from "./plan.ts";
 import { sparedOnAws, type Hit, type Resident, type SurveyInput } from "./spared-aws.ts";
 
 const maxNames = 100;

@@ -248,7 +248,11 @@ describe("the fields of a verdict", () => {
 
   it("suggest an autoscaler probe only if a surge broke an SLO and nothing watched the scaling", () => {
     const slo = { ...facts.slos[0]!, verdict: "broken" } as const;
-    const surged = { ...facts, slos: [slo], faults: [{ ...fault, surge: { probe: slo.probe } }] } as unknown as RunFacts;
+    const surged = {
+      ...facts,
+      slos: [slo],
+      faults: [{ ...fault, surge: { probe: slo.probe } }],
+    } as unknown as RunFacts;
     const suggests = (run: RunFacts): boolean =>
       nextField(run, { says: "" }).some((line) => line.includes("autoscaler"));
     assert.ok(suggests(surged));

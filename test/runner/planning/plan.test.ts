@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { loadKinds, pickFrom, workloadTarget } from "../../../runner/kinds/index.ts";
-import { makePlan, withZones } from "../../../runner/planning/plan.ts";
+import { withZones } from "../../../runner/planning/choose-zones.ts";
+import { makePlan } from "../../../runner/planning/plan.ts";
 import { quorumSum } from "../../../runner/planning/quorum.ts";
 import { seeded, type Cluster, type Workload } from "../../../runner/core/index.ts";
 import type { World } from "../../../runner/platform/world.ts";

@@ -144,6 +144,14 @@ describe("select.optedIn", () => {
     assert.doesNotMatch(String(warnings), /create-tags/);
   });
 
+  it("says how to opt machines in if none has", async () => {
+    const environment = { ...awsWorld().environment, optIn: { tags: { drills: "allowed" } } };
+    await assert.rejects(
+      planned(optedIn, new FakeAws(), { environment }),
+      /^[^\n]*that has opted in\n {2}fault power spares .*create-tags .*AWS may take some time to report new tags$/s,
+    );
+  });
+
   it("leaves out what is denied", async () => {
     const environment = { ...awsWorld().environment, deny: { names: ["peer-5"] } };
     assert.deepEqual(await notHit(optedIn, new FakeAws(), { environment }), [`in ${zone}: machine peer-5`]);
