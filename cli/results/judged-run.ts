@@ -10,9 +10,10 @@ import {
   messageOf,
   parseFaultId,
   privateFolder,
+  realClock,
   replaceFile,
 } from "../../runner/core/index.ts";
-import { judgeRun, reportSchema, type JudgedRun } from "../../runner/judging/index.ts";
+import { judgeRun, reportSchema, type JudgedRun, type RunFacts } from "../../runner/judging/index.ts";
 import { loadColours } from "../terminal/colours.ts";
 import { terminalColumns } from "../terminal/output.ts";
 
@@ -20,7 +21,17 @@ export async function reportOf(
   ...where: Parameters<typeof judgeRun>
 ): Promise<{ run: JudgedRun; problems: readonly string[] }> {
   const { run, problems } = await judgeRun(...where);
-  return { run: inWords(run), problems };
+  return { run: inWords(withSilence(run, realClock.wall())), problems };
+}
+
+/** A run that is alive writes to its journal every few seconds. */
+const silentAfterMs = 60_000;
+
+/** The judge only knows the journal, and not how long ago it stopped. */
+export function withSilence(facts: RunFacts, nowMs: number): RunFacts {
+  const { verdict, run } = facts;
+  const isSilent = verdict.basis.code === "unfinished" && nowMs - Date.parse(run.endedAt) > silentAfterMs;
+  return isSilent ? { ...facts, verdict: { ...verdict, basis: { code: "unfinished", isSilent } } } : facts;
 }
 
 /** Undefined if it left no usable journal: it was refused, or died at once. */

@@ -24,7 +24,19 @@ export function passedAgainForMs(probes: readonly JudgedProbe[]): number | undef
     });
   const sinceMs = Math.max(0, ...probes.flatMap(endsOfFailures).map(({ max }) => max));
   const forMs = Math.min(...untilMs) - sinceMs;
-  return sinceMs > 0 && forMs > 0 ? forMs : undefined;
+  return sinceMs > 0 && forMs > Math.min(surelyOverMs, 4 * longestLullMs(probes)) ? forMs : undefined;
+}
+
+/** While only some requests fail, a few good answers in a row don't show that the failures have ended. */
+const surelyOverMs = 5_000;
+
+/** The longest time between two failures. */
+function longestLullMs(probes: readonly JudgedProbe[]): number {
+  return probes
+    .flatMap(({ streams }) => streams)
+    .map(({ segments }) => segments.filter(({ value, toMs }) => value === "bad" && toMs > 0))
+    .flatMap((bad) => bad.slice(1).map(({ fromMs }, index) => fromMs - bad[index]!.toMs))
+    .reduce((longest, ms) => Math.max(longest, ms), 0);
 }
 
 /** When the last target, probe and fault were back to normal; undefined if nothing was seen to go down. */
@@ -38,9 +50,11 @@ export function recoveredAfter(run: RunFacts): Bar | undefined {
   ].filter(({ max }) => max > 0 && max < Infinity);
   if (ends.length === 0) return undefined;
   // Nothing has recovered while a fault is in force. A service has to carry a surge, so its end does not count.
-  const undos = run.faults.flatMap(({ undone, surge, healedWithinMs, effect }) =>
-    undone && !surge && healedWithinMs === undefined && !effect?.over ? exactly(undone.atMs) : [],
-  );
+  const undos = run.faults
+    .filter(
+      (fault) => wasReversed(fault, run) && !fault.surge && fault.healedWithinMs === undefined && !fault.effect?.over,
+    )
+    .map(({ undone }) => exactly(undone!.atMs));
   const last = [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
   // The end of a partial outage is an estimate, whose bound can lie beyond all that the run saw.
   return { min: last.min, max: Math.max(last.min, Math.min(last.max, run.run.endMs)) };

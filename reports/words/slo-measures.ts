@@ -167,7 +167,7 @@ const measureWords: { readonly [Code in Measure["code"]]: MeasureWords<MeasureOf
         ? `the read-back found ${count(events, "extra copy", "extra copies")}`
         : `${count(events, "event")} arrived again`,
     clause: ({ events }, { slo, limit }) =>
-      `${countOf(events, slo.noun ?? "event")} ${slo.noun ? `${was(events)} ${stored(slo.noun)}` : "arrived"} twice${limit(limitOf(slo) ? `limit ${limitOf(slo)}` : "")}`,
+      `${countOf(events, `duplicate ${slo.noun ?? "event"}`)} ${slo.noun ? `${was(events)} ${stored(slo.noun)}` : "arrived"}${limit(limitOf(slo) ? `limit ${limitOf(slo)}` : "")}`,
   },
   "out-of-order": {
     measured: ({ events, of }, { noun = "event" }) => `${events} of ${countOf(of, noun)} out of order`,

@@ -15,7 +15,10 @@ export function judgeFailovers({ rules, faults, milestones }: History): Failover
   return [...Map.groupBy(holderChanges(milestones), ({ role }) => role)].flatMap(([role, changes]) => {
     const onHolder = injected.filter((fault) => {
       const from = holderBefore(fault, changes) ?? "";
-      return fault.targets.some((one) => one.holds === role || isCalled(one, from));
+      // A database's machine often runs etcd too.
+      const mayHold = ({ kind, etcdMember }: Target): boolean =>
+        rules < 5 || kind !== "process" || etcdMember === undefined;
+      return fault.targets.some((one) => one.holds === role || (isCalled(one, from) && mayHold(one)));
     });
     return onHolder.length > 0
       ? onHolder.flatMap((fault, index) => failoverOf(fault, changes, onHolder.slice(index + 1)))

@@ -74,7 +74,10 @@ function recordOf(one: Followed, peers: Peers, history: History): TargetFacts {
   const end = way.notReplaced ? null : way.end;
   if (notReplaced && (!end || target.survives)) return { ...about, state: "gone-for-good", notReplaced };
   if (check?.seen === undefined) {
-    const back = end ?? (way.isUnharmed && down ? undoneAt(fault, history) : null);
+    // An undo starts a server again. It doesn't show that the server is healthy, or has caught up.
+    const needsCheck =
+      history.rules >= 5 && about.before.some(({ code }) => code === "in-sync" || code === "health-check");
+    const back = end ?? (way.isUnharmed && down && !needsCheck ? undoneAt(fault, history) : null);
     // A run that has closed its records has checked all that it could.
     const isUnchecked = fault.records !== undefined && history.returned !== null && !check;
     return (back || (way.isUnharmed && !down)) && !isUnchecked

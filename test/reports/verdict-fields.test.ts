@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { total } from "../../reports/data/probes.ts";
+import { passedAgainForMs } from "../../reports/data/recovery.ts";
+import { causeField } from "../../reports/words/verdict/cause.ts";
 import { failedDrain } from "../../reports/words/verdict/drain.ts";
 import { faultField } from "../../reports/words/verdict/fault.ts";
+import { harmInWords, harmOf, spreadInWords } from "../../reports/words/verdict/harm.ts";
 import { impactField, userImpact } from "../../reports/words/verdict/impact.ts";
 import { nextField } from "../../reports/words/verdict/next.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
@@ -60,6 +63,41 @@ describe("the fields of a verdict", () => {
     const probes = [{ ...facts.probes[0]!, service: "shop/web" }];
     const [line] = faultField({ ...facts, probes, faults: [{ ...fault, surge }] });
     assert.match(line!, /^the load was raised from 20 to 60 .*; it went to Service shop\/web$/);
+  });
+
+  it("don't count the clean-up after a fault without an undo as part of the recovery", () => {
+    const outage = { ...judge(verdictJournals["held: a short outage"]), targets: [] };
+    const faults = outage.faults.map((one) => ({ ...one, undone: { atMs: 9_000, verified: true, said: "" } }));
+    const lineIf = (planned: object): string | undefined =>
+      recoveryField({
+        ...outage,
+        faults,
+        plan: { faults: [{ id: faults[0]!.id, ...planned }] },
+      } as unknown as RunFacts)[0];
+    assert.match(lineIf({})!, /^everything had recovered 9 s after/);
+    assert.equal(lineIf({ maySurvive: true }), recoveryField(outage)[0]);
+  });
+
+  it("say that etcd lost its quorum only if too few voters were left, and it had no leader", () => {
+    const term = (leader: string | null, fromMs: number, toMs: number) => ({ leader, term: 2, fromMs, toMs });
+    const impact = (holds: boolean, ...leader: RunFacts["leader"]): string =>
+      impactField({ ...facts, leader, plan: { faults: [], quorum: { holds } } } as unknown as RunFacts, undefined).join(
+        "\n",
+      );
+    const terms = [term("a", -5_000, 0), term(null, 0, 4_000), term("b", 4_000, 9_000)];
+    assert.match(impact(false, ...terms), /^etcd lost its quorum, and had no leader for about 4 s$/m);
+    assert.match(impact(false, ...terms.slice(0, 2)), /had no leader for at least 4 s$/m);
+    assert.doesNotMatch(impact(true, ...terms) + impact(false, terms[0]!), /quorum/);
+  });
+
+  it("doubt whether a silent server was a second primary only while another one may have been the first", () => {
+    const doubtWith = (...holders: string[]): string =>
+      notTested({
+        ...facts,
+        roles: [{ role: "primary", segments: [{ fromMs: 0, toMs: 2_000, holders, silent: ["db-1"] }] }],
+      });
+    assert.match(doubtWith("db-2"), /whether db-1 acted as a second primary/);
+    assert.doesNotMatch(doubtWith(), /second primary/);
   });
 
   it("never put a recovery after the end of the run", () => {
@@ -165,6 +203,37 @@ describe("the fields of a verdict", () => {
     assert.match(servedIn("aborted") ?? "", /^users were served again for the last [\d.]+ s/);
     assert.equal(servedIn("interrupted while a probe is failing"), undefined);
     assert.equal(servedIn("held: nobody noticed"), undefined);
+  });
+
+  it("don't take a lull between failures for their end", () => {
+    const passedFor = (lastMs: number): number | undefined => {
+      const ends = [100, 600, 700, 1_200, 1_300, 1_300 + lastMs];
+      const segments = ends.map((toMs, at) => ({ value: at % 2 ? "good" : "bad", fromMs: ends[at - 1] ?? 0, toMs }));
+      return passedAgainForMs([{ streams: [{ segments, outages: [] }] }] as never);
+    };
+    assert.deepEqual([passedFor(1_500), passedFor(2_500)], [undefined, 2_500]);
+  });
+
+  it("give the time over which scattered failures were spread, and say that good answers came between them", () => {
+    const failing = judge(verdictJournals["held: a short outage"]);
+    const harm = { ...harmOf("writes", failing), isScattered: true };
+    assert.match(harmInWords({ ...harm, spanMs: 3_000 }), /writes failed; the longest outage lasted/);
+    assert.match(
+      harmInWords({ ...harm, spanMs: 30_000 }),
+      /writes failed, mixed with good answers; the longest outage/,
+    );
+    assert.equal(spreadInWords({ ...harm, longest: undefined, spanMs: 800 }), "the failures were spread over 800 ms");
+  });
+
+  it("say that a pod was its workload's only replica, if requests failed", () => {
+    const broken = judge(verdictJournals["broken: an outage that was too long"]);
+    const probes = broken.probes.map((one) => ({ ...one, errors: [{ kind: "refused", count: 9 }] }));
+    const causeWith = (desired: number, run: object = { probes }): string => {
+      const targets = [{ kind: "pod", before: [{ code: "workload", name: "deployment/web", desired }] }];
+      return causeField({ ...broken, targets, ...run } as unknown as RunFacts, { says: "" }).join("\n");
+    };
+    assert.match(causeWith(1), /^9 connections were refused\ndeployment\/web had only one replica$/m);
+    assert.doesNotMatch(causeWith(2) + causeWith(1, { verdict: facts.verdict }), /replica/);
   });
 
   it("name the ways through which checks failed", () => {

@@ -52,6 +52,7 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
     ...(cause?.code === "members-diverged" ? divergenceLines(cause.divergences) : [cause && causeInWords(cause)]),
     violationBeforeFault(run),
     error,
+    error && soleReplicas(run),
     ...baselineErrors(run),
     ...(run.verdict.remedies ?? []).map((remedy) => `firedrill's guess: ${remedy.cause}`),
   );
@@ -60,6 +61,15 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
 function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {
   const counted = ["answers", "check", "share", "outage", "recovery", "no-recovery", "budget"];
   return verdict === "broken" && form !== "never" && counted.includes(measure.code);
+}
+
+/** Nothing could take over from such a pod. */
+function soleReplicas({ targets }: RunFacts): Maybe {
+  const owners = targets.flatMap(({ kind, before }) =>
+    before.flatMap((one) => (kind === "pod" && one.code === "workload" && one.desired === 1 ? one.name : [])),
+  );
+  const names = [...new Set(owners)];
+  return names.length > 0 && `${listedInProse(names)} had only one replica${names.length > 1 ? " each" : ""}`;
 }
 
 /** A probe of a state has no errors to count, but it says what was wrong, such as why a pod did not start. */

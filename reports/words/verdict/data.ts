@@ -69,7 +69,8 @@ function writesOf(writes: WriteFacts, run: RunFacts): DataClause[] {
   const harm = said(
     lost.count > 0 &&
       `${isComplete ? "" : "at least "}${lost.count} of ${ofAll} ${was(lost.count)} lost${whenSent(writes, originOf(run))}`,
-    duplicated.count > 0 && `${countOf(duplicated.count, noun)} ${was(duplicated.count)} ${stored(noun)} twice`,
+    duplicated.count > 0 &&
+      `${countOf(duplicated.count, noun)} ${was(duplicated.count)} ${stored(noun)} more than once`,
     refused.count > 0 && `${countOf(refused.count, `refused ${noun}`)} ${was(refused.count)} ${stored(noun)} anyway`,
   );
   const undecided = slos.filter(

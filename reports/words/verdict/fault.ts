@@ -85,8 +85,8 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const given = "to" in first ? "run" : "injected";
   const generic = genericName(id, first, run);
   const intention = said(planned?.participle && `to be ${planned.participle}`, planned?.how).join(" ");
-  const attempt = (on: string): string =>
-    `${generic} was attempted${on && ` on ${on}`}${aside(intention)} at ${timeOf(run, first.intentMs)} UTC`;
+  const attempt = (on: string, verb = "attempted"): string =>
+    `${generic} was ${verb}${on && ` on ${on}`}${aside(intention)} at ${timeOf(run, first.intentMs)} UTC`;
   if (steps.every(({ effect }) => effect?.value === "hit-nothing")) {
     const spared = mainTargets(steps.map((step) => ({ targets: step.spared.map(({ target }) => target) })));
     return `${attempt(subjectOf(spared, first, run).who)}, but found nothing to hit`;
@@ -95,7 +95,8 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   if (isUnseen && run.run.outcome !== null)
     return `${attempt(who)}, but ${run.run.outcome === "interrupted" ? "the run was interrupted before it could see an effect" : "its effect was not seen"}`;
   const isUnnoticed = run.verdict.doubts.some((one) => one.code === "unnoticed" && one.fault === first.id);
-  if (isUnnoticed && planned?.runs === undefined) return `${attempt(who)}, but nothing shows that it took effect`;
+  if (isUnnoticed && planned?.runs === undefined && run.run.outcome !== null)
+    return `${attempt(who, given)}, but nothing shows that it took effect`;
   if (run.verdict.basis.code === "not-drained" && first.spared.length > 0) return `${attempt(who)}, but did not finish`;
   if (first.surge) {
     const service = run.probes.find(({ name }) => name === first.surge!.probe)?.service;

@@ -43,11 +43,14 @@ export function failuresInWords({ probe, failed, subject, bad }: Harm): string {
 
 /** The same, with the longest outage. */
 export function harmInWords(harm: Harm): string {
-  const { failed, subject, bad, outages, longest, isScattered } = harm;
+  const { failed, subject, bad, outages, longest, isScattered, spanMs } = harm;
   if (!longest || (isScattered && longest.length.min === 0)) return failuresInWords(harm);
   const length = `${lengthInWords(longest.length, longest.lengthMs)}${longest.end ? "" : ", and its end was not seen"}`;
   if (bad === 0 || subject !== "checks")
     return `${failed} ${outages > 1 ? `${outages} times, the longest ` : ""}for ${length}${bad === 0 && longest.end ? "; answers were late, but none failed" : ""}`;
+  // Among failures that go on and on, a few in a row are chance, and say little about what users saw.
+  if (isScattered && longest.length.max < spanMs / 10)
+    return `${failuresInWords(harm)}, mixed with good answers; the longest outage lasted ${length}`;
   // Late answers make an outage too, so there may be more outages than failures.
   const isCounted = outages > 1 && outages <= bad;
   const which = isCounted
@@ -60,7 +63,7 @@ export function harmInWords(harm: Harm): string {
 
 /** The longest of many short outages understates for how long users were affected. */
 export function spreadInWords({ longest, spanMs, bad }: Harm): string | undefined {
-  const isSpread = bad > 1 && spanMs > Math.max(1_000, 2 * (longest?.length.max ?? 0));
+  const isSpread = bad > 1 && spanMs > (longest ? Math.max(1_000, 2 * longest.length.max) : 0);
   return isSpread ? `the failures were spread over ${roughTime(spanMs)}` : undefined;
 }
 

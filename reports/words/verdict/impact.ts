@@ -55,6 +55,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     ...losses.map(({ text }) => text),
     ...harms.map((harm) => troubleOf(harm, run)),
     ...harms.map((harm) => failedPublishes(harm, run)),
+    lostQuorum(run),
     ...splitRoles(run),
     ...(haveCallersFailed(run) ? callers : []),
     ...unharmed(harms, run),
@@ -234,6 +235,18 @@ function isWorthALine(
   // Unless the sentence names a broken SLO, nothing else would.
   if (!decisive || "events" in measure) return true;
   return measure.code !== "no-recovery" && !harms.some((harm) => harm.probe.name === probe && isHarmed(harm));
+}
+
+/** Without most of its voters, etcd can't elect a leader. */
+function lostQuorum({ plan, leader: terms }: RunFacts): Maybe {
+  const [longest] = terms
+    .filter(({ leader, toMs }) => leader === null && toMs > 0)
+    .toSorted((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
+  return (
+    plan?.quorum?.holds === false &&
+    longest &&
+    `etcd lost its quorum, and had no leader for ${longest === terms.at(-1) ? "at least" : "about"} ${roughTime(longest.toMs - longest.fromMs)}`
+  );
 }
 
 function splitRoles({ roles = [] }: RunFacts): string[] {

@@ -13,7 +13,9 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
   const { value, basis, remedies = [], qualifications = [] } = run.verdict;
   const recover = commandLines(advice("recover", run.run.id));
   if (basis.code === "unfinished" && cleanedUpBy(run) === undefined)
-    return [`see with ${advice("status")} whether it is still running; if not, undo what it left with:${recover}`];
+    return basis.isSilent
+      ? [`undo what it left now with:${recover}`]
+      : [`see with ${advice("status")} whether it is still running; if not, undo what it left with:${recover}`];
   if (actsOf(run).some(({ open, undone }) => open && undone))
     return [`correct what made the undo fail, and then repeat it with:${recover}`];
   if (basis.code === "not-undone" || actsOf(run).some(({ open }) => open)) return [`undo it now with:${recover}`];

@@ -24,6 +24,8 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
   const { qualifications = [], doubts } = run.verdict;
   // The other fields state these.
   const stated = ["left-missing", "no-effect", ...(run.verdict.basis.code === "not-drained" ? ["untried"] : [])];
+  // A run that died had no time to see an effect.
+  if (run.run.outcome === null) stated.push("unnoticed");
   const otherDoubts = distinctDoubts(doubts, run).filter(
     (one) => !stated.includes(one.code) && !result.doubts?.includes(one),
   );
@@ -95,7 +97,7 @@ function rolesNotTested({ failovers = [], elections = [], roles = [], faults, ve
       const names = [...new Set(blind.flatMap(({ silent }) => silent))];
       const totalMs = blind.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
       return (
-        names.length > 0 &&
+        blind.some(({ holders, silent }) => holders.length + silent.length > 1) &&
         segments.every(({ holders }) => holders.length <= 1) &&
         `whether ${names.join(" or ")} acted as a second ${role} during the ${roughTime(totalMs, "up")} in which its role could not be read`
       );

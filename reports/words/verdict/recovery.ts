@@ -63,7 +63,7 @@ export function recoveryField(run: RunFacts): string[] {
     ...(unrecovered
       ? [unrecovered, servedAgain(run), ...differences]
       : [...differences, recoveredInWords(run, after, differences.length > 0)]),
-    !unrecovered && narrowerSlo(run, after),
+    !unrecovered && run.verdict.value === "held" && narrowerSlo(run, after),
     undoOf(run),
     withoutUndo(run),
     ...run.notes.map(({ fact }) => fact.code === "no-proxy" && lostProxiesInWords(fact)),
@@ -130,7 +130,7 @@ function whyNotRecovered(run: RunFacts): Maybe {
       ? "unknown, as the run has not ended"
       : `not confirmed: the run stopped before it saw a full recovery, but ${cleaner} has made sure that no fault is left`;
   const [missing, unseen] = [missingAtEnd(run), unconfirmed(run)];
-  if (missing.length > 0 && endedWithUndo(run) && !isSeenDown(run))
+  if (missing.length + unseen.length > 0 && endedWithUndo(run) && !isSeenDown(run))
     return `not confirmed: firedrill undid ${undoneNames(run)}, but the run ended before it could see ${unseen.length > 0 ? `${listedInProse(unseen)} recover` : "a full recovery"}`;
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";

@@ -60,12 +60,19 @@ export function resultOf(run: RunFacts): Result {
     case "not-drained":
       return failedDrain(basis);
     case "unfinished":
-      return cleanedUpBy(run) === undefined
-        ? { says: "the run has not ended, so it was killed or is still running" }
-        : {
-            says: `the run was killed before its end${run.verdict.value === "broken" ? ", but had already found a weakness" : ""}`,
-            next: [runAgain],
-          };
+      if (cleanedUpBy(run) !== undefined)
+        return {
+          says: `the run was killed before its end${run.verdict.value === "broken" ? ", but had already found a weakness" : ""}`,
+          next: [runAgain],
+        };
+      return basis.isSilent
+        ? {
+            says: "the run stopped before its end",
+            why: [
+              `firedrill's guess: its process was killed, as it has recorded nothing since ${clock(run, run.run.endMs).slice(0, 8)} UTC`,
+            ],
+          }
+        : { says: "the run has not ended, so it was killed or is still running" };
     case "not-undone":
       return { says: "a fault was not undone, and may still be in force" };
     case "undone-later":

@@ -44,15 +44,26 @@ export function replacementSteps(target: Target, own: readonly Milestone[], begu
   // An etcd member is back when it has caught up, for which it needs its disk and its name.
   const isPlain = input.rules >= 3 && target.etcdMember === undefined;
   const inService = find("group", ({ state, detail }) => state === "InService" && detail?.["id"] === newcomer);
+  const started = stepOf("new instance running", running, begun, "ec2", { code: "instance", id: String(newcomer) });
   const wasHeldUp = isPlain && running && inService && inService.seen > running.seen;
   const has = (facet: Milestone["facet"]): boolean => !isPlain || own.some((one) => one.facet === facet);
   return [
     ...steps,
-    stepOf("new instance running", running, begun, "ec2", { code: "instance", id: String(newcomer) }),
+    input.rules >= 5 ? noLaterThan(started, renamed && barOf(renamed, begun)) : started,
     ...(wasHeldUp ? [stepOf("in service", inService, begun, "autoscaling")] : []),
     ...(has("volume") ? [stepOf("volume attached", attached, begun, "ec2")] : []),
     ...(has("dns") ? [stepOf("DNS changed", renamed, begun, "dns", detailOf(renamed?.state))] : []),
   ];
+}
+
+/** EC2 may report a machine as running this long after it has begun to work. */
+const reportedLateMs = 5_000;
+
+/** A machine was running by the time that it registered its name. Otherwise DNS would be blamed for a slow launch. */
+function noLaterThan(running: Step, registered: Bar | undefined): Step {
+  const { at } = running;
+  if (!at || !registered || at.max <= registered.max || at.max - registered.max > reportedLateMs) return running;
+  return { ...running, at: { min: Math.min(at.min, registered.min), max: registered.max } };
 }
 
 /** The final steps for a machine that survives its fault; each that occurs has to be seen. */

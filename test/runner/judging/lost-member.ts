@@ -57,9 +57,9 @@ export const replaced: Seen[] = [
 export function recovery(
   milestones: readonly Seen[],
   target = instance(1),
-  { groupsBadMs = 0, scenario = drill() } = {},
+  { groupsBadMs = 0, scenario = drill(), rules = 2 } = {},
 ): Recovery {
-  const journal = new JournalBuilder(scenario).fault(0, "zone", [target]);
+  const journal = new JournalBuilder(scenario, { rules }).fault(0, "zone", [target]);
   journal.observe("writes", timeline(-5_800, "g", 5, "b", 1_245, "g", 10_000));
   const slow = { everyMs: 500, latencyMs: 20 };
   journal.observe("groups", [

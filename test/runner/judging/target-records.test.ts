@@ -191,3 +191,27 @@ describe("the record of a target", () => {
     assert.equal(judged([machine], { seen: replaced, check: { absent } }).targets[0]!.state, "not-proven");
   });
 });
+
+describe("a target whose fault was undone as the run was interrupted", () => {
+  function stateOf(requires: TargetRecord["requires"]): string {
+    const targets = [sampleTarget("process", "kafka", { id: "kafka", survives: true, silenced: true })];
+    const journal = new JournalBuilder(drill({ faults: [{ id: "f", kind: "k", for: "1m" }] }), { rules: 5 });
+    journal.intent(0, "f", { targets, records: [{ id: "kafka", requires }], observed: true, undo: {} });
+    journal.add(0, "fault.injected", { fault: "f" });
+    const seen = { notYet: faultAtMs, seen: faultAtMs + 50 };
+    journal.add(50, "fault.effect", { fault: "f", id: "kafka", took: true, says: "stopped", ...seen });
+    journal.undone(8_000, "f", "started");
+    journal.observe("writes", answers(-5_000, 8_000));
+    journal.add(8_050, "run.ended", { outcome: "interrupted", reason: "interrupted by SIGINT" });
+    return judge(journal.entries).targets[0]!.state;
+  }
+
+  it("has recovered if nothing but the undo is required of it", () => {
+    assert.equal(stateOf([{ code: "undo" }]), "back");
+  });
+
+  it("is not known to have recovered if it also has to catch up, or to pass a health check", () => {
+    assert.equal(stateOf([{ code: "undo" }, { code: "in-sync", name: "Kafka" }]), "not-proven");
+    assert.equal(stateOf([{ code: "undo" }, { code: "health-check", name: "db" }]), "not-proven");
+  });
+});

@@ -31,6 +31,19 @@ describe("the recovery waterfall", () => {
     assert.deepEqual(whole, { min: 4_242, max: 4_500 });
   });
 
+  it("doesn't blame DNS for a slow launch that EC2 reported late", () => {
+    const slowestIf = (runningMs: number, rules: number): string | null => {
+      const late = replaced.map((one): Seen =>
+        one[0] === "instance" && one[1] === "running"
+          ? ["instance", "running", runningMs - 500, runningMs, { id: next }]
+          : one,
+      );
+      return recovery([...before, ...late], instance(1), { rules }).slowest;
+    };
+    assert.equal(slowestIf(3_900, 5), "new instance running");
+    assert.equal(slowestIf(3_900, 4), "DNS changed");
+  });
+
   it("counts from the call that hit each machine, not from the injection's first", () => {
     const journal = new JournalBuilder();
     const struck = [

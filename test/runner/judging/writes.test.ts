@@ -70,7 +70,7 @@ describe("lost and doubled writes", () => {
       "an unanswered one is there twice",
       between(0, 200, { ...failed, copies: 2 }),
       "held broken held",
-      "1 payment was booked twice",
+      "1 duplicate payment was booked",
     ],
     [
       "an unanswered one can't be read",

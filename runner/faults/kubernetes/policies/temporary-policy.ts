@@ -93,7 +93,13 @@ export async function deletePolicy(context: FaultContext & FaultState<PolicyStat
       if (!isPassing(error) && !signal.aborted) await unlabel();
       throw error;
     }
-    if (await client.find(ref, { signal })) throw new Error(`network policy ${name} in ${namespace} still exists`);
+    const left = await client.find(ref, { signal });
+    if (left) {
+      const { finalizers = [] } = left.metadata ?? {};
+      const why =
+        finalizers.length > 0 ? `, and can't be deleted until its finalizer ${finalizers.join(", ")} is removed` : "";
+      throw new Error(`network policy ${name} in ${namespace} still exists${why}`);
+    }
     context.progress?.done(namespace);
     said.push(`deleted network policy ${name} in ${namespace}`);
   }

@@ -120,6 +120,12 @@ describe("network-deny", () => {
     assert.match(commands[1]!, new RegExp(`label pods -l firedrill.dev/cut-off=${own} firedrill.dev/cut-off-$`));
   });
 
+  it("names a finalizer that keeps its policy", async () => {
+    const [one, plan] = await injected(networkDeny, selecting("web-1"));
+    one.kubernetes.all("networkpolicies")[0].metadata.finalizers = ["example.com/archive"];
+    await assert.rejects(one.undo(plan), /can't be deleted until its finalizer example.com\/archive is removed/);
+  });
+
   it("deletes its policy even if the pods are gone", async () => {
     const [one, plan] = await injected(networkDeny, selecting("web-1"));
     one.kubernetes.objects.delete("pods shop/web-1");

@@ -117,7 +117,12 @@ describe("http-writes, against a real server", () => {
 
   const doubts: [string, string, (api: PaymentsApi) => unknown, RegExp][] = [
     ["a list has only the newest", "/newest", () => {}, /exactly 10 items/],
-    ["a list has only the oldest", "/payments", (api) => (api.replica = [...api.rows]), /may be behind/],
+    [
+      "a list has only the oldest",
+      "/payments",
+      (api) => (api.replica = [...api.rows]),
+      /either it is lost, or the reader is behind/,
+    ],
     [
       "one read keeps failing",
       "/payments/{{id}}",
