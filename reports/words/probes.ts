@@ -39,7 +39,10 @@ export function watchedBy(
   // A probe's own words may not tell an event that is late from one that was never accepted.
   if (probe?.publishes) return { ...words, failed: "events failed or were held up", label, probe };
   if (!probe || total(probe, "bad") > 0) return { ...words, label, probe };
-  const late = { ...words, failed: words.stalled ?? "checks stalled", still: "answers were still late", probe };
+  // Without late answers either, it was waiting for something to finish, such as a rollout.
+  const wasLate = probe.streams.some(({ outages }) => outages.length > 0);
+  const still = wasLate ? "answers were still late" : "not everything had recovered";
+  const late = { ...words, failed: words.stalled ?? "checks stalled", still, probe };
   return { ...late, label: words.stalled === undefined ? `probe ${name}` : label };
 }
 

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { total } from "../../reports/data/probes.ts";
 import { passedAgainForMs } from "../../reports/data/recovery.ts";
+import { watchedBy } from "../../reports/words/probes.ts";
 import { causeField } from "../../reports/words/verdict/cause.ts";
 import { failedDrain } from "../../reports/words/verdict/drain.ts";
 import { faultField } from "../../reports/words/verdict/fault.ts";
@@ -234,6 +235,15 @@ describe("the fields of a verdict", () => {
     };
     assert.match(causeWith(1), /^9 connections were refused\ndeployment\/web had only one replica$/m);
     assert.doesNotMatch(causeWith(2) + causeWith(1, { verdict: facts.verdict }), /replica/);
+  });
+
+  it("don't call answers late if a probe was only waiting for something to finish", () => {
+    const stillWith = (outages: object[]): string => {
+      const probes = [{ name: "replicas", kind: "workload-available", streams: [{ bad: 0, outages }] }];
+      return watchedBy("replicas", { ...facts, probes } as unknown as RunFacts).still;
+    };
+    assert.equal(stillWith([]), "not everything had recovered");
+    assert.equal(stillWith([{ late: true }]), "answers were still late");
   });
 
   it("name the ways through which checks failed", () => {

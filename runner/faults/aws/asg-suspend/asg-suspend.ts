@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { shortName } from "../../../core/index.ts";
+import { listed, shortName } from "../../../core/index.ts";
 import { defineFault, pickGroupNames } from "../../../kinds/index.ts";
 import { replacingProcesses } from "../../../platform/index.ts";
 import { taggedRecord } from "../../../undoing/index.ts";
@@ -55,6 +55,10 @@ export default defineFault({
     const what = `${processes.join(", ")} of ${live.map(({ name }) => shortName(name)).join(", ")}`;
     context.plan({
       groups: live.map(({ name }) => name),
+      how: `${processes.join(", ")} of ${listed(
+        live.map(({ name }) => shortName(name)),
+        3,
+      )}`,
       says: `suspend ${what} (SuspendProcesses, undone by ResumeProcesses)`,
       objections: [
         ...(groups.some(isChanged) ? [] : [`${what} is already suspended: nothing would change`]),

@@ -11,6 +11,7 @@ describe("asg-suspend", () => {
     assert.deepEqual(plan.targets, []);
     assert.deepEqual(plan.groups, ["peer-2"]);
     assert.match(plan.says, /suspend Launch of peer-2/);
+    assert.equal(plan.how, "Launch of peer-2");
   });
 
   it("suspends nothing that it may not resume, and then has nothing to undo", async () => {
