@@ -24,13 +24,15 @@ export async function reportOf(
   return { run: inWords(withSilence(run, realClock.wall())), problems };
 }
 
-/** A run that is alive writes to its journal every few seconds. */
+/** While its probes run, a run that is alive writes to its journal every few seconds. */
 const silentAfterMs = 60_000;
 
 /** The judge only knows the journal, and not how long ago it stopped. */
 export function withSilence(facts: RunFacts, nowMs: number): RunFacts {
-  const { verdict, run } = facts;
-  const isSilent = verdict.basis.code === "unfinished" && nowMs - Date.parse(run.endedAt) > silentAfterMs;
+  const { verdict, run, phases } = facts;
+  // Once it has recovered, a run stops its probes, and may take minutes to read their writes back.
+  const isProbing = phases.every(({ phase }) => phase !== "recover" && phase !== "done");
+  const isSilent = verdict.basis.code === "unfinished" && isProbing && nowMs - Date.parse(run.endedAt) > silentAfterMs;
   return isSilent ? { ...facts, verdict: { ...verdict, basis: { code: "unfinished", isSilent } } } : facts;
 }
 

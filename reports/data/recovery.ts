@@ -51,9 +51,9 @@ export function recoveredAfter(run: RunFacts): Bar | undefined {
   if (ends.length === 0) return undefined;
   // Nothing has recovered while a fault is in force. A service has to carry a surge, so its end does not count.
   const undos = run.faults
-    .filter(
-      (fault) => wasReversed(fault, run) && !fault.surge && fault.healedWithinMs === undefined && !fault.effect?.over,
-    )
+    // Older runs keep their figure, which also counted the clean-up after a fault that has no undo.
+    .filter((fault) => (run.run.rules >= 5 ? wasReversed(fault, run) : fault.undone))
+    .filter(({ surge, healedWithinMs, effect }) => !surge && healedWithinMs === undefined && !effect?.over)
     .map(({ undone }) => exactly(undone!.atMs));
   const last = [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
   // The end of a partial outage is an estimate, whose bound can lie beyond all that the run saw.

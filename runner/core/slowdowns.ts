@@ -79,6 +79,8 @@ export function slowSpells({ streams }: TimedProbe) {
     return {
       usualMs,
       forMs: lengthOf(slow),
+      /** Several slices in a row were slow, which a stray answer can't cause. */
+      isSteady: slices.some((_slice, index) => [0, 1, 2].every((next) => clearly.has(slices[index + next]!))),
       peakMs: Math.max(...slow.map(({ p50 }) => p50)),
       /** A slow median shows that answers were slow until at least the middle of its slice. */
       end: { min: (last.fromMs + last.toMs) / 2, max: last.toMs },

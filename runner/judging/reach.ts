@@ -28,7 +28,7 @@ export function unreachedOf(
   const fromMs = Math.min(...faults.map((fault) => faultBar(fault).min));
   // A probe notices a fault by failing, or by a lasting slowdown. A single slow answer may be chance.
   const hasNoticed = (probe: string): boolean =>
-    probes.some((one) => one.name === probe && slowSpells(one).length > 0) ||
+    probes.some((one) => one.name === probe && slowSpells(one).some(({ isSteady }) => isSteady)) ||
     history.probes.some(
       ({ name, streams }) =>
         name === probe &&

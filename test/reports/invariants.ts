@@ -268,7 +268,10 @@ function faultLastedAsLongAsSaid({ faults, responses, measured, verdict }: Judge
 /** A fault that something else ended, as a kubelet does a frozen container, was only in force until then. */
 function recoveredOnlyAfterUndo(run: JudgedRun): string[] {
   const withinMs = recoveredMs(run) ?? Infinity;
+  // What firedrill cleans up after a kill, or after a command without an undo, was not in force.
+  const withoutUndo = run.plan?.faults.filter(({ maySurvive, undoOnlyCleansUp }) => maySurvive ?? undoOnlyCleansUp);
   return run.faults
+    .filter(({ id, step, open }) => open || !withoutUndo?.some((one) => one.id === (step?.fault ?? id)))
     .filter(({ healedWithinMs, effect, surge }) => healedWithinMs === undefined && !effect?.over && !surge)
     .filter(({ undone, open }) => (open && withinMs < Infinity) || (undone && undone.atMs > withinMs + epsilonMs))
     .map(({ id }) => `everything had recovered within ${withinMs} ms, while fault ${id} was in force`);

@@ -69,26 +69,30 @@ describe("the fields of a verdict", () => {
   it("don't count the clean-up after a fault without an undo as part of the recovery", () => {
     const outage = { ...judge(verdictJournals["held: a short outage"]), targets: [] };
     const faults = outage.faults.map((one) => ({ ...one, undone: { atMs: 9_000, verified: true, said: "" } }));
-    const lineIf = (planned: object): string | undefined =>
+    const lineIf = (planned: object, rules = 5): string | undefined =>
       recoveryField({
         ...outage,
+        run: { ...outage.run, rules },
         faults,
         plan: { faults: [{ id: faults[0]!.id, ...planned }] },
       } as unknown as RunFacts)[0];
     assert.match(lineIf({})!, /^everything had recovered 9 s after/);
     assert.equal(lineIf({ maySurvive: true }), recoveryField(outage)[0]);
+    assert.equal(lineIf({ maySurvive: true }, 4), lineIf({})!.replace("the fault began", "the fault"));
   });
 
   it("say that etcd lost its quorum only if too few voters were left, and it had no leader", () => {
     const term = (leader: string | null, fromMs: number, toMs: number) => ({ leader, term: 2, fromMs, toMs });
-    const impact = (holds: boolean, ...leader: RunFacts["leader"]): string =>
-      impactField({ ...facts, leader, plan: { faults: [], quorum: { holds } } } as unknown as RunFacts, undefined).join(
-        "\n",
-      );
+    const impact = (hit: number, ...leader: RunFacts["leader"]): string => {
+      const targets = Array.from({ length: hit }, (_, n) => ({ ...pod, etcdMember: `m${n}` }));
+      const plan = { faults: [], quorum: { holds: false, voters: 3, needed: 2, down: 0 } };
+      const run = { ...facts, faults: [{ ...fault, targets }], leader, plan } as unknown as RunFacts;
+      return impactField(run, undefined).join("\n");
+    };
     const terms = [term("a", -5_000, 0), term(null, 0, 4_000), term("b", 4_000, 9_000)];
-    assert.match(impact(false, ...terms), /^etcd lost its quorum, and had no leader for about 4 s$/m);
-    assert.match(impact(false, ...terms.slice(0, 2)), /had no leader for at least 4 s$/m);
-    assert.doesNotMatch(impact(true, ...terms) + impact(false, terms[0]!), /quorum/);
+    assert.match(impact(2, ...terms), /^etcd lost its quorum, and had no leader for about 4 s$/m);
+    assert.match(impact(2, ...terms.slice(0, 2)), /had no leader for at least 4 s$/m);
+    assert.doesNotMatch(impact(1, ...terms) + impact(2, terms[0]!), /quorum/);
   });
 
   it("doubt whether a silent server was a second primary only while another one may have been the first", () => {
@@ -231,10 +235,14 @@ describe("the fields of a verdict", () => {
     const probes = broken.probes.map((one) => ({ ...one, errors: [{ kind: "refused", count: 9 }] }));
     const causeWith = (desired: number, run: object = { probes }): string => {
       const targets = [{ kind: "pod", before: [{ code: "workload", name: "deployment/web", desired }] }];
-      return causeField({ ...broken, targets, ...run } as unknown as RunFacts, { says: "" }).join("\n");
+      return causeField({ ...broken, faults: [fault], targets, ...run } as unknown as RunFacts, { says: "" }).join(
+        "\n",
+      );
     };
     assert.match(causeWith(1), /^9 connections were refused\ndeployment\/web had only one replica$/m);
     assert.doesNotMatch(causeWith(2) + causeWith(1, { verdict: facts.verdict }), /replica/);
+    const drain = [{ ...fault, targets: [{ ...pod, kind: "node" }, pod] }];
+    assert.doesNotMatch(causeWith(1, { probes, faults: drain }), /replica/);
   });
 
   it("don't call answers late if a probe was only waiting for something to finish", () => {
@@ -319,10 +327,10 @@ describe("the fields of a verdict", () => {
 
   it("say why writes were not read back", () => {
     const writes = [{ noun: "order", readBack: "none", missing: { count: 0 } }] as unknown as RunFacts["writes"];
-    const after = (outcome: "finished" | "interrupted"): string =>
+    const after = (outcome: "aborted" | "interrupted"): string =>
       notTested({ ...facts, writes, run: { ...facts.run, outcome } });
     assert.match(after("interrupted"), /^whether orders were lost, as the run ended before it read them back$/m);
-    assert.match(after("finished"), /^whether orders were lost, as they could not all be read back$/m);
+    assert.match(after("aborted"), /^whether orders were lost, as they could not all be read back$/m);
   });
 
   it("suggest an autoscaler probe only if a surge broke an SLO and nothing watched the scaling", () => {

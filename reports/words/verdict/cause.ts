@@ -63,8 +63,9 @@ function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {
   return verdict === "broken" && form !== "never" && counted.includes(measure.code);
 }
 
-/** Nothing could take over from such a pod. */
-function soleReplicas({ targets }: RunFacts): Maybe {
+/** Nothing could take over from such a pod. Most pods that go with a node have nothing to do with the probes. */
+function soleReplicas({ faults, targets }: RunFacts): Maybe {
+  if (faults.some((fault) => fault.targets.some(({ kind }) => kind !== "pod"))) return undefined;
   const owners = targets.flatMap(({ kind, before }) =>
     before.flatMap((one) => (kind === "pod" && one.code === "workload" && one.desired === 1 ? one.name : [])),
   );

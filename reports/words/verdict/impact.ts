@@ -238,12 +238,20 @@ function isWorthALine(
 }
 
 /** Without most of its voters, etcd can't elect a leader. */
-function lostQuorum({ plan, leader: terms }: RunFacts): Maybe {
+function lostQuorum({ plan, faults, leader: terms }: RunFacts): Maybe {
+  const { holds = true, voters = 0, needed = 0, down = 0 } = plan?.quorum ?? {};
+  // The run may have ended before it had hit all that was planned.
+  const hit = new Set(
+    faults.flatMap(({ injectedMs, targets }) =>
+      injectedMs === null ? [] : targets.flatMap(({ etcdMember }) => etcdMember ?? []),
+    ),
+  );
   const [longest] = terms
     .filter(({ leader, toMs }) => leader === null && toMs > 0)
     .toSorted((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
   return (
-    plan?.quorum?.holds === false &&
+    !holds &&
+    voters - down - hit.size < needed &&
     longest &&
     `etcd lost its quorum, and had no leader for ${longest === terms.at(-1) ? "at least" : "about"} ${roughTime(longest.toMs - longest.fromMs)}`
   );

@@ -106,7 +106,8 @@ function rolesNotTested({ failovers = [], elections = [], roles = [], faults, ve
 }
 
 function writesNotTested({ writes = [], slos, run }: RunFacts): Maybe[] {
-  const why = run.outcome === "finished" ? "they could not all be read back" : "the run ended before it read them back";
+  const hasTried = run.outcome === "finished" || run.outcome === "aborted";
+  const why = hasTried ? "they could not all be read back" : "the run ended before it read them back";
   const unread = (noun: string, error?: string): string =>
     `whether ${plural(noun)} were lost, as ${why}${aside(error)}`;
   const hasUnreadEvents = slos.some(({ noun, basis }) => !noun && basis.code === "not-read-back");

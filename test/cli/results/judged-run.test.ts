@@ -43,6 +43,11 @@ describe("a run that has not ended", () => {
     assert.match(textAfter(5_000), /killed or is still running.*^Next: see with firedrill status/ms);
   });
 
+  it("may still be reading its writes back after its faults", () => {
+    const recovering = { ...facts, phases: [{ phase: "recover" as const, fromMs: 0, toMs: 1 }] };
+    assert.equal(withSilence(recovering, Infinity), recovering);
+  });
+
   it("was probably killed if its journal has been silent for minutes", () => {
     assert.match(
       textAfter(120_000),

@@ -31,5 +31,6 @@ describe("a fault on something that no SLO watches", () => {
   it("has not reached one whose answers were as fast as before, or slow for a moment", () => {
     assert.equal(isReached(4, 4, 4, 5, 4, 4), false);
     assert.equal(isReached(4, 4, 4, 900, 4, 4), false);
+    assert.equal(isReached(4, 4, 900, 4, 900, 4, 900), false);
   });
 });
