@@ -401,15 +401,16 @@ function awsCommands(
           (group !== undefined && one.group === group) || one.roles.some((role) => roles.includes(role)),
       ),
   );
+  // Sorted, so that the command is the same whichever of these machines a plan draws.
   const groups = unique(
     [...hit, ...alike]
       .map(({ group }) => group)
       .concat(things.filter(({ kind }) => kind === "group").map(({ names: [name] }) => name)),
-  );
+  ).toSorted();
   const resources = unique([
     ...[...hit, ...alike].map(({ id }) => id),
     ...things.filter(({ kind }) => kind === "interface").map(({ names: [id] }) => id),
-  ]);
+  ]).toSorted();
   const balancers = things.filter(({ kind }) => kind === "load-balancer").map(({ names }) => names[1]!);
   return [
     ...(groups.length === 0

@@ -262,11 +262,12 @@ describe("an environment's target policy", () => {
     });
   }
 
-  it("gives the opt-in command for all machines of a role, as the next plan may pick another", () => {
-    assert.match(
-      refusals(machines(3), { optIn: { tags: { chaos: "yes" } } }).join(),
-      /create-tags --resources i-3 i-1 i-2 i-4 i-5 i-6 i-7 i-8 i-9 --tags/,
+  it("gives the same opt-in commands for every machine of a role, as the next plan may pick another", () => {
+    const [third, fifth] = [3, 5].map((n) =>
+      commandsIn(refusals(machines(n), { optIn: { tags: { chaos: "yes" } } }).join()),
     );
+    assert.match(third!.join(), /create-tags --resources i-1 i-2 i-3 i-4 i-5 i-6 i-7 i-8 i-9 --tags/);
+    assert.deepEqual(fifth, third);
   });
 
   it("gives no command if the value is a pattern", () =>
