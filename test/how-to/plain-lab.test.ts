@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { followPage } from "../e2e/follow-page.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { textAt } from "../scratch.ts";
-import { typed, withoutBlocks, withoutLines } from "./adapt.ts";
+import { confirmed, typed, withoutBlocks, withoutLines } from "./adapt.ts";
 import { withCredentials, withEnvironment } from "./lab-reader.ts";
 
 describe("the how-tos for etcd and AWS, in a lab", function () {
@@ -36,16 +36,16 @@ describe("the how-tos for etcd and AWS, in a lab", function () {
         ),
       )),
       replace: {
+        "http://10.0.0.11:2379": "${ETCDCTL_ENDPOINTS%%,*}",
         // The steps that the page's text describes.
-        "init --aws staging": "init --aws staging --etcd ${ETCDCTL_ENDPOINTS%%,*}",
-        "for: 1m": "for: 10s",
-        "run zone-and-etcd.yaml": "run zone-and-etcd.yaml --yes",
-        "firedrill plan aws-zone-loss --set zone=eu-west-1a": [
+        "firedrill plan zone-partition": [
           "sed -i 's/instances: 1/instances: 3/; s/etcdMembersDown: 1/etcdMembersDown: 3/' environments/default.yaml",
-          "firedrill plan aws-zone-loss --set zone=eu-west-1a >refusal 2>&1   # exits with 2",
-          `cat refusal; grep -o 'aws .*create.*tags .*' refusal | sed "s|^aws|aws --endpoint-url $AWS_ENDPOINT_URL|" | sh -ex && sleep 3`,
-          "firedrill plan aws-zone-loss --set zone=eu-west-1a",
+          "firedrill plan zone-partition --set zone=eu-west-1a >refusal 2>&1   # exits with 3",
+          `cat refusal; grep -o 'aws .*create.*tags .*' refusal | sh -ex && sleep 3`,
+          "firedrill plan zone-partition",
         ].join("\n"),
+        ...confirmed("run zone-partition", "run zone-and-etcd.yaml"),
+        "for: 1m": "for: 12s",
         "run aws-zone-loss": "run aws-zone-loss --yes --set power-is-back-after=10s --set refill-within=8s",
       },
     });
