@@ -38,7 +38,7 @@ export function expectationLines(expects: readonly Expectation[]): string[] {
 }
 
 export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan): string[] {
-  const endsEarly = scenario.undoEarly === true && uptimeSlos(scenario).length > 0;
+  const endsEarly = scenario.undoEarly === true && earlyUndoLines(scenario).length > 0;
   const byEnd = Map.groupBy([...faults, ...responses], (fault) => {
     const isResponse = responses.includes(fault);
     if (isKill(fault)) return isResponse ? "none" : "none; the platform has to recover by itself";

@@ -60,8 +60,10 @@ export function adviceFor(slo: SloFacts): string | undefined {
       return basis.untilSurgeEnd ? "make the surge last longer with “for”" : undefined;
     case "silent-agent":
       return `let roleLookups.${basis.role} ask the server itself`;
-    case "not-read-back":
-      return "check by hand whether acknowledged writes are missing";
+    case "no-data":
+      return "find out why the probe gave no result, and run the drill again";
+    case "not-exercised":
+      return "make sure that the probe's requests wait for the dependency, and run the drill again";
     case "no-pairs":
       return "use fewer keys, or a higher rate";
     case "copies-unseen":

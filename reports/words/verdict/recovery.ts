@@ -127,7 +127,7 @@ function whyNotRecovered(run: RunFacts): Maybe {
   const cleaner = cleanedUpBy(run);
   if (run.run.outcome === null)
     return cleaner === undefined
-      ? "unknown, as the run has not ended"
+      ? "unknown, as the run has recorded no end"
       : `not confirmed: the run stopped before it saw a full recovery, but ${cleaner} has made sure that no fault is left`;
   const [missing, unseen] = [missingAtEnd(run), unconfirmed(run)];
   if (missing.length + unseen.length > 0 && endedWithUndo(run) && !isSeenDown(run))

@@ -95,11 +95,6 @@ export function resultOf(run: RunFacts): Result {
 
 const maxExampleLength = 160;
 const runAgain = "run the drill again";
-/** Running the same drill again would give the same result. */
-const repairs: Partial<Record<SloFacts["basis"]["code"], string>> = {
-  "no-data": `find out why the probe gave no result, and ${runAgain}`,
-  "not-exercised": `make sure that the probe's requests wait for the dependency, and ${runAgain}`,
-};
 const investigate = "find out why the stop condition was met, before you run the drill again";
 
 function noBaseline(what: string, run: RunFacts): Result {
@@ -138,7 +133,7 @@ function bySlo(slo: SloFacts, run: RunFacts): Result {
   return {
     says,
     why: slo.basis.code === "until-undo" ? [] : [measured, why],
-    next: [adviceFor(slo) ?? repairs[slo.basis.code] ?? runAgain],
+    next: [adviceFor(slo) ?? runAgain],
     slo,
   };
 }
