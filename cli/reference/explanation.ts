@@ -82,7 +82,12 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
       ),
     ],
     ["Notes", (kind.notes ?? []).flatMap((note) => fitted([["-", note]], columns))],
-    ["Keys", [...own, ...common].flatMap((key) => keyLines(key, columns))],
+    // The keys that faults share are longer than most faults' own pages.
+    ["Keys", (what === "probe" ? [...own, ...common] : own).flatMap((key) => keyLines(key, columns))],
+    [
+      "Common keys (described by: firedrill explain drill)",
+      what === "probe" ? [] : fitted([[common.map((key) => key.name).join(", ")]], columns),
+    ],
     [
       "Keys of select",
       fitted(

@@ -23,7 +23,7 @@ describe("the explanation of a kind", () => {
   it("lists each key with type and default, the kind's own before the common ones", () => {
     const text = explained("node-drain");
     assert.match(text, /^ {2}within \(duration; default 30s\)\n {6}How long to retry an eviction/m);
-    assert.ok(text.indexOf("deleteEmptyDirData (boolean; default true)") < text.indexOf("at (duration)"));
+    assert.match(text, /^ {2}deleteEmptyDirData \(boolean; default true\)$/m);
     assert.match(explained("http"), /^ {2}url \(URL\)$/m);
   });
 
@@ -32,11 +32,13 @@ describe("the explanation of a kind", () => {
     assert.match(explained("etcd-members"), /^ {2}timeout \(duration; default 500ms\)$/m);
   });
 
-  it("omits keys that don't apply: kills have no duration, and only kills are rolling", () => {
-    assert.match(explained("pod-kill"), /^ {2}rolling /m);
-    assert.doesNotMatch(explained("pod-kill"), /^ {2}for /m);
-    assert.match(explained("network-deny"), /^ {2}for /m);
-    assert.doesNotMatch(explained("network-deny"), /^ {2}rolling /m);
+  it("only names the common keys that apply: kills have no duration, and only kills are rolling", () => {
+    const commonKeys = (name: string): string[] =>
+      /^Common keys \(described by: firedrill explain drill\)\n(.*?)\n\n/ms.exec(explained(name))![1]!.match(/\w+/g)!;
+    const [ofKill, ofDenial] = [commonKeys("pod-kill"), commonKeys("network-deny")];
+    assert.deepEqual([ofKill.includes("rolling"), ofKill.includes("for")], [true, false]);
+    assert.deepEqual([ofDenial.includes("rolling"), ofDenial.includes("for")], [false, true]);
+    assert.doesNotMatch(explained("pod-kill"), /^ {2}after \(/m);
   });
 
   it("lists only the select keys that the kind accepts", () => {
