@@ -98,7 +98,10 @@ export function endedWithUndo(run: RunFacts): boolean {
 }
 
 /** Undefined for a run that ended early, since it didn't wait for a slowdown to end. */
-export function lastSlowSpell(run: RunFacts): ReturnType<typeof slowSpells>[number] | undefined {
-  const spells = run.run.outcome === "finished" ? watchedProbes(run).flatMap(slowSpells) : [];
+export function lastSlowSpell(
+  probes: readonly JudgedProbe[],
+  { run }: RunFacts,
+): ReturnType<typeof slowSpells>[number] | undefined {
+  const spells = run.outcome === "finished" ? probes.flatMap(slowSpells) : [];
   return spells.toSorted((a, b) => b.end.max - a.end.max)[0];
 }

@@ -68,7 +68,7 @@ function writesOf(writes: WriteFacts, run: RunFacts): DataClause[] {
   const ofAll = countOf(acknowledged, `acknowledged ${noun}`);
   const harm = said(
     lost.count > 0 &&
-      `${isComplete ? "" : "at least "}${lost.count} of ${ofAll} ${was(lost.count)} lost${whenSent(writes, originOf(run))}`,
+      `${isComplete ? "" : "at least "}${lost.count} of ${ofAll} ${was(lost.count)} lost${whenSent(writes, run)}`,
     duplicated.count > 0 &&
       `${countOf(duplicated.count, noun)} ${was(duplicated.count)} ${stored(noun)} more than once`,
     refused.count > 0 && `${countOf(refused.count, `refused ${noun}`)} ${was(refused.count)} ${stored(noun)} anyway`,
@@ -90,9 +90,10 @@ function writesOf(writes: WriteFacts, run: RunFacts): DataClause[] {
   ];
 }
 
-function whenSent({ stretches, lost }: WriteFacts, origin: string): string {
+function whenSent({ stretches, lost }: WriteFacts, run: RunFacts): string {
   const [first, last] = [stretches[0], stretches.at(-1)];
   if (!first?.fault || !last) return "";
+  const origin = run.faults.length > 1 && !run.measured ? `fault “${first.fault.id}”` : originOf(run);
   const [fromMs, toMs] = [first.fromMs - first.fault.at.min, last.toMs - first.fault.at.min];
   const side = (ms: number): string => (ms < 0 ? "before" : "after");
   const [from, to] = [fromMs, toMs].map((ms) => roughTime(Math.abs(ms)));

@@ -45,13 +45,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
   const callers = callersOf(run);
   return said(
-    harms.length + callers.length === 0
-      ? "what users saw is unknown, as no requests were measured"
-      : run.run.outcome === null && "what users saw is only known up to the moment when the run stopped",
-    harms.length > 0 &&
-      callers.length === 0 &&
-      harms.every(({ probe }) => traitsOf(probe.name, run).layer === "api-server") &&
-      "no requests to your services were measured, only those to the Kubernetes API",
+    unseenImpact(harms, callers.length > 0, run),
     ...losses.map(({ text }) => text),
     ...harms.map((harm) => troubleOf(harm, run)),
     ...harms.map((harm) => failedPublishes(harm, run)),
@@ -69,6 +63,20 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     killedPods(run),
     ...removedVoters(run),
     failingBefore(run),
+  );
+}
+
+/** Comes before the figures, so that nobody takes them for more than they cover. */
+function unseenImpact(harms: readonly Harm[], hasCallers: boolean, run: RunFacts): Maybe {
+  if (harms.length === 0 && !hasCallers) return "what users saw is unknown, as no requests were measured";
+  if (run.run.outcome === null)
+    return `what users saw is only known up to ${roughTime(run.run.endMs)} after ${originOf(run)}, without the requests that were then waiting for an answer`;
+  if (run.slos.some(({ basis }) => basis.code === "not-exercised"))
+    return "requests that need the dependency may have failed, but none of those was measured";
+  return (
+    !hasCallers &&
+    harms.every(({ probe }) => traitsOf(probe.name, run).layer === "api-server") &&
+    "no requests to your services were measured, only those to the Kubernetes API"
   );
 }
 
@@ -249,9 +257,9 @@ function lostQuorum({ plan, faults, leader: terms }: RunFacts): Maybe {
   const [longest] = terms
     .filter(({ leader, toMs }) => leader === null && toMs > 0)
     .toSorted((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
+  if (holds || voters - down - hit.size >= needed) return undefined;
+  if (terms.length === 0) return `${hit.size} of the ${voters} etcd members were hit, and a quorum needs ${needed}`;
   return (
-    !holds &&
-    voters - down - hit.size < needed &&
     longest &&
     `etcd lost its quorum, and had no leader for ${longest === terms.at(-1) ? "at least" : "about"} ${roughTime(longest.toMs - longest.fromMs)}`
   );

@@ -9,11 +9,11 @@ import { isSeenDown, missingAtEnd } from "./recovery.ts";
 import { divergedMembers, staleMember, unconfirmed } from "../../data/recovery.ts";
 import type { Result } from "./result.ts";
 
-export function nextField(run: RunFacts, { next = [] }: Result): string[] {
+export function nextField(run: RunFacts, { next = [], slo }: Result): string[] {
   const { value, basis, remedies = [], qualifications = [] } = run.verdict;
   const recover = commandLines(advice("recover", run.run.id));
   if (basis.code === "unfinished" && cleanedUpBy(run) === undefined)
-    return basis.isSilent
+    return basis.isGone
       ? [`undo what it left now with:${recover}`]
       : [`see with ${advice("status")} whether it is still running; if not, undo what it left with:${recover}`];
   if (actsOf(run).some(({ open, undone }) => open && undone))
@@ -25,7 +25,8 @@ export function nextField(run: RunFacts, { next = [] }: Result): string[] {
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
     stale && `stop sending clients to member ${stale} until you know why it was stale`,
     run.writes?.some(({ lost }) => lost.count > 0) && "find out why writes were lost; the report lists their ids",
-    isUnread(run) && "check by hand whether acknowledged writes are missing",
+    (slo?.basis.code === "not-read-back" || run.writes?.some(({ error }) => error !== undefined)) &&
+      "check by hand whether acknowledged writes are missing",
     ...next,
     qualifications.some(({ code }) => code === "command-failed") &&
       "find out why your command failed, and whether it left its work unfinished",
@@ -44,10 +45,6 @@ function whatToCheck(run: RunFacts): Maybe {
   // Older rules did not wait for targets.
   const isUnconfirmed = missingAtEnd(run).length > 0 || (run.run.rules >= 3 && unconfirmed(run).length > 0);
   return (run.run.outcome === null || isUnconfirmed) && "check that the platform has recovered";
-}
-
-function isUnread({ writes = [], slos }: RunFacts): boolean {
-  return writes.some(({ error }) => error !== undefined) || slos.some(({ basis }) => basis.code === "not-read-back");
 }
 
 /** A surge was too much for the service, and no probe watched whether it scaled. */

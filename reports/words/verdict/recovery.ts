@@ -4,7 +4,7 @@ import { roughTime } from "../../../runner/core/durations.ts";
 import { entryOf } from "../../../runner/core/fault-step.ts";
 import type { Absence } from "../../../runner/journal/index.ts";
 import type { Bar } from "../../../runner/core/index.ts";
-import type { RunFacts } from "../../../runner/judging/index.ts";
+import type { JudgedProbe, RunFacts } from "../../../runner/judging/index.ts";
 import { failuresIn } from "../callers.ts";
 import { absenceInWords, noteInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
@@ -41,9 +41,11 @@ export function recoveryField(run: RunFacts): string[] {
   const mayHaveHit = run.run.outcome === null && run.faults.length > 0;
   if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open))
     return run.faults.some((fault) => fault.error !== null && wasReversed(fault, run))
-      ? said("firedrill undid whatever the failed injection had changed", servedAgain(run))
-      : [];
+      ? said("firedrill undid whatever the failed injection had changed", servedAgain(run), stillFailing(run))
+      : said(stillFailing(run));
   const unrecovered = whyNotRecovered(run);
+  // The first line then only says what is unknown.
+  const isOpen = run.run.outcome === null || actsOf(run).some(({ open }) => open);
   const after = recoveredAfter(run);
   const stale = staleMember(run);
   const differences = said(
@@ -61,7 +63,7 @@ export function recoveryField(run: RunFacts): string[] {
   );
   return said(
     ...(unrecovered
-      ? [unrecovered, servedAgain(run), ...differences]
+      ? [unrecovered, servedAgain(run), isOpen && stillFailing(run), ...differences]
       : [...differences, recoveredInWords(run, after, differences.length > 0)]),
     !unrecovered && run.verdict.value === "held" && narrowerSlo(run, after),
     undoOf(run),
@@ -139,7 +141,7 @@ function whyNotRecovered(run: RunFacts): Maybe {
   if (unseen.length > 0) return `not confirmed: the run ended without seeing ${listedInProse(unseen)} recover`;
   if (run.verdict.doubts.some(({ code }) => code === "return-unknown"))
     return "not confirmed, as it could not be checked";
-  return lastSlowSpell(run)?.hasEnded === false && "not everything was back to normal";
+  return lastSlowSpell(probesOfUsers(run), run)?.hasEnded === false && "not everything was back to normal";
 }
 
 function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences: boolean): string {
@@ -162,11 +164,23 @@ function recoveredInWords(run: RunFacts, after: Bar | undefined, hasDifferences:
   return `${everything} had recovered ${isBound ? "at most " : ""}${roughTime(after.max, "up")} after ${countedFrom(run)}${isUnchecked ? ", as far as could be checked" : ""}`;
 }
 
+/** How fast an API reports a state says nothing about the service. */
+function probesOfUsers(run: RunFacts): JudgedProbe[] {
+  return usersOf(run).map(({ probe }) => probe);
+}
+
 /** The outage can be over for users, although something else has not recovered. */
 function servedAgain(run: RunFacts): Maybe {
   const users = usersOf(run);
   const forMs = users.some(({ bad }) => bad > 0) ? passedAgainForMs(users.map(({ probe }) => probe)) : undefined;
   return forMs !== undefined && `users were served again for the last ${roughTime(forMs, "down")} of the measurement`;
+}
+
+function stillFailing(run: RunFacts): Maybe {
+  const harm = usersOf(run).find(({ probe }) =>
+    probe.streams.some(({ outages }) => outages.some(({ end, late }) => !end && !late)),
+  );
+  return harm && `${harm.still} when the run ${run.run.outcome === null ? "stopped" : "ended"}${aside(harm.label)}`;
 }
 
 /** Otherwise a recovery that took longer than a held SLO allows looks like a contradiction. */
@@ -261,7 +275,7 @@ function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
 
 /** Slow answers are no outage, but users notice them, so it is not over while they go on. */
 function slowAfterwards(run: RunFacts, recovered: Bar | undefined): Maybe {
-  const last = lastSlowSpell(run);
+  const last = lastSlowSpell(probesOfUsers(run), run);
   if (!last) return undefined;
   if (!last.hasEnded) return "answers were still slow when the run ended";
   const [after, recoveredMs] = [roughTime(last.end.max, "up"), recovered?.max ?? 0];

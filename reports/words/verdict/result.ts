@@ -65,7 +65,7 @@ export function resultOf(run: RunFacts): Result {
           says: `the run was killed before its end${run.verdict.value === "broken" ? ", but had already found a weakness" : ""}`,
           next: [runAgain],
         };
-      return basis.isSilent
+      return basis.isGone
         ? {
             says: "the run stopped before its end",
             why: [
@@ -176,7 +176,9 @@ function endedEarly(run: RunFacts): Result {
         why: [
           `the drill has a stop condition on probe ${ending.trouble.stream}${ending.trouble.why ? `, which reported “${ending.trouble.why}”` : ""}`,
         ],
-        next: [`find out why ${wordingOf(ending.trouble).failed}, before you run the drill again`],
+        next: [
+          `find out why ${wordingOf(ending.trouble).failed} before you run the drill again; if that is expected, raise “badFor” in the stop condition`,
+        ],
       };
     default:
       return { says: outcome === "aborted" ? "the run was aborted" : "the run failed", why: [gist] };
