@@ -97,6 +97,14 @@ export function endedWithUndo(run: RunFacts): boolean {
   );
 }
 
+/** Whether each stream of these probes had a good answer after the last undo. */
+export function passedSinceUndo(probes: readonly JudgedProbe[], { faults }: RunFacts): boolean {
+  const undoMs = Math.max(...faults.map(({ undone }) => undone?.atMs ?? 0));
+  return probes.every(({ streams }) =>
+    streams.every(({ segments }) => segments.some(({ value, toMs }) => value === "good" && toMs > undoMs)),
+  );
+}
+
 /** Undefined for a run that ended early, since it didn't wait for a slowdown to end. */
 export function lastSlowSpell(
   probes: readonly JudgedProbe[],

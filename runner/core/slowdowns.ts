@@ -5,11 +5,10 @@ import { sum } from "./counts.ts";
 interface LatencySlice {
   readonly atMs: number;
   readonly p50: number;
-  readonly max: number;
 }
 
 interface TimedProbe {
-  readonly streams: readonly { readonly latency: readonly LatencySlice[]; readonly requests?: object | undefined }[];
+  readonly streams: readonly { readonly latency: readonly LatencySlice[] }[];
 }
 
 /** The judge's shortest slice, used as the length of an isolated one. */
@@ -87,15 +86,4 @@ export function slowSpells({ streams }: TimedProbe) {
       hasEnded: last !== slices.at(-1),
     };
   });
-}
-
-/** Users notice a single request that takes this long. */
-const slowRequestMs = 500;
-
-/** The slowest request since the first fault, which a median hides; zero unless it was noticeably slower than before. */
-export function slowestRequestMs({ streams }: TimedProbe): number {
-  const slices = streams.flatMap(({ requests, latency }) => (requests ? latency : []));
-  const slowest = (isAfter: boolean): number =>
-    slices.reduce((most, { atMs, max }) => (atMs > 0 === isAfter ? Math.max(most, max) : most), 0);
-  return slowest(true) >= Math.max(slowRequestMs, noticeable.factor * slowest(false)) ? slowest(true) : 0;
 }

@@ -92,7 +92,7 @@ describe("the fields of a verdict", () => {
     const terms = [term("a", -5_000, 0), term(null, 0, 4_000), term("b", 4_000, 9_000)];
     assert.match(impact(2, ...terms), /^etcd lost its quorum, and had no leader for about 4 s$/m);
     assert.match(impact(2, ...terms.slice(0, 2)), /had no leader for at least 4 s$/m);
-    assert.match(impact(2), /^2 of the 3 etcd members were hit, and a quorum needs 2$/m);
+    assert.match(impact(2), /^2 of the 3 etcd members were hit; a quorum needs 2 to be up$/m);
     assert.doesNotMatch(impact(1, ...terms) + impact(2, terms[0]!), /quorum/);
   });
 
@@ -267,7 +267,7 @@ describe("the fields of a verdict", () => {
       return impactField({ ...failing, probes: [{ ...probe!, streams }, ...others] }, undefined).join("\n");
     };
     assert.match(impactWith({ ...stream!, bad: 0, outages: [] }), /; only the checks through node-1 failed/);
-    assert.match(impactWith(stream), /; its checks went through node-1 and node-2/);
+    assert.match(impactWith(stream), /; checks failed through each of node-1 and node-2/);
   });
 
   it("say over how long a time short outages were spread", () => {

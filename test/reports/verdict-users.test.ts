@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { impactField } from "../../reports/words/verdict/impact.ts";
+import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
 import type { RunFacts } from "../../runner/judging/index.ts";
 import { judge } from "../../runner/judging/judge.ts";
@@ -24,6 +25,38 @@ describe("what a verdict says about users", () => {
       recoveryField({ ...run, faults: run.faults.map((fault) => ({ ...fault, open: true })) }).join("\n");
     assert.match(recoveryOf(failing), /may still be in force\n.* still failing when the run ended$/m);
     assert.doesNotMatch(recoveryOf(held), /still failing/);
+  });
+
+  it("doesn't claim that they were served if a probe had no result until the run was interrupted", () => {
+    const run = judge(verdictJournals.interrupted);
+    const segments = [{ value: "unknown", fromMs: 0, toMs: 5_100, why: "" }];
+    const probes = run.probes.map((probe) => ({
+      ...probe,
+      streams: probe.streams.map((stream) => ({ ...stream, segments, unknown: 900 })),
+    }));
+    const blind = { ...run, probes, run: { ...run.run, endMs: 5_100 } } as RunFacts;
+    assert.match(impactField(blind, undefined)[0]!, /^what users saw is partly unknown: 750 checks succeeded, but 900/);
+    assert.match(recoveryField(blind)[0]!, /^not confirmed: firedrill undid the fault, but the run ended before/);
+    assert.match(recoveryField({ ...blind, probes: run.probes })[0]!, /^everything had recovered/);
+  });
+
+  it("names the nodes whose proxies were hit, if requests only went through others", () => {
+    const targets = [{ kind: "pod", name: "linkerd-1", workload: "daemonset/linkerd", node: "node-2.internal" }];
+    const notTestedVia = (node: string): string =>
+      notTestedField(
+        {
+          ...held,
+          faults: [{ ...held.faults[0]!, targets }],
+          probes: held.probes.map((probe) => ({
+            ...probe,
+            streams: probe.streams.map((stream) => ({ ...stream, name: `${probe.name}/${node}` })),
+          })),
+          scenario: { ...held.scenario, probes: { writes: { kind: "http", via: "node-local" } } },
+        } as unknown as RunFacts,
+        { says: "" },
+      ).join("\n");
+    assert.match(notTestedVia("node-1"), /^requests through node-2, where the pods that were hit run; only other/m);
+    assert.doesNotMatch(notTestedVia("node-2"), /requests through/);
   });
 
   it("begins with a warning if no measured request needed the dependency", () => {

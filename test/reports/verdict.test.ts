@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import * as fc from "fast-check";
 import { parseDuration } from "../../scenarios/duration.ts";
-import { slowestRequestMs } from "../../runner/core/slowdowns.ts";
+import { slowestAnswerMs } from "../../reports/data/probes.ts";
 import { briefLines, fieldsOf } from "../../reports/words/verdict/fields.ts";
 import { impactField } from "../../reports/words/verdict/impact.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
@@ -178,10 +178,10 @@ describe("verdicts", () => {
   it("name the slowest request if users would notice it, although none failed", () => {
     const slowestOf = (beforeMs: number, afterMs: number): number => {
       const latency = [
-        { atMs: -500, max: beforeMs },
-        { atMs: 500, max: afterMs },
+        { atMs: -500, p50: beforeMs, max: beforeMs },
+        { atMs: 500, p50: beforeMs, max: afterMs },
       ];
-      return slowestRequestMs({ streams: [{ requests: {}, latency }] } as unknown as JudgedProbe);
+      return slowestAnswerMs({ streams: [{ latency }] } as unknown as JudgedProbe);
     };
     assert.deepEqual([slowestOf(50, 700), slowestOf(50, 400), slowestOf(1_500, 2_000)], [700, 0, 0]);
   });

@@ -94,7 +94,7 @@ export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts
   if (!observers && harmed.length > 0 && !harmed.includes(""))
     return harmed.length < probe.streams.length
       ? `only the checks through ${listedInProse(harmed)} failed`
-      : `its checks went through ${listedInProse(harmed)}`;
+      : `checks failed through ${harmed.length > 1 ? "each of " : ""}${listedInProse(harmed)}`;
   const seenBy = new Set(
     observers?.outages.flatMap((one) => (one.probe === probe.name && one.length.min > 0 ? one.by : [])),
   );

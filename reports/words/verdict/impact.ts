@@ -9,7 +9,7 @@ import { limitOf } from "../../data/slos.ts";
 import { failuresIn, kindsOf } from "../callers.ts";
 import { removedVoters } from "../etcd.ts";
 import { isVague, sentBy, subjectOf } from "../probes.ts";
-import { pathOf, total, traitsOf } from "../../data/probes.ts";
+import { pathOf, slowestAnswerMs, total, traitsOf } from "../../data/probes.ts";
 import { aside, clauses, said, was, type Maybe } from "../sentences.ts";
 import { objectiveOf, partOf } from "../slos.ts";
 import { lengthInWords, originOf } from "../times.ts";
@@ -25,7 +25,6 @@ import {
   type Harm,
 } from "./harm.ts";
 import { isHarmed } from "../../data/outages.ts";
-import { slowestRequestMs } from "../../../runner/core/slowdowns.ts";
 import { sloClause } from "./slo.ts";
 
 /**
@@ -198,8 +197,8 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
     const unknown = same.flatMap(({ probe }) => probe.streams).reduce((sum, stream) => sum + stream.unknown, 0);
     // A probe that was blind for much of the time has not shown that all was well.
     if (unknown > sent / 4)
-      return `${whose}${fine} as far as is known: ${count(sent, "check")} succeeded, but ${unknown} gave no result`;
-    const slowestMs = Math.max(...same.map(({ probe }) => slowestRequestMs(probe)));
+      return `${whose}what users saw is partly unknown: ${count(sent, "check")} succeeded, but ${unknown} gave no result`;
+    const slowestMs = Math.max(...same.map(({ probe }) => slowestAnswerMs(probe)));
     const slowest = slowestMs > 0 ? `, but the slowest took ${roughTime(slowestMs)}` : "";
     return `${whose}${fine}${isCounted ? ` (${sent}${pathsOf(same, run)} succeeded)` : ""}${slowest}`;
   });
@@ -258,7 +257,8 @@ function lostQuorum({ plan, faults, leader: terms }: RunFacts): Maybe {
     .filter(({ leader, toMs }) => leader === null && toMs > 0)
     .toSorted((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
   if (holds || voters - down - hit.size >= needed) return undefined;
-  if (terms.length === 0) return `${hit.size} of the ${voters} etcd members were hit, and a quorum needs ${needed}`;
+  if (terms.length === 0)
+    return `${hit.size} of the ${voters} etcd members were hit; a quorum needs ${needed} to be up`;
   return (
     longest &&
     `etcd lost its quorum, and had no leader for ${longest === terms.at(-1) ? "at least" : "about"} ${roughTime(longest.toMs - longest.fromMs)}`

@@ -25,6 +25,8 @@ export function nextField(run: RunFacts, { next = [], slo }: Result): string[] {
     divergedMembers(run).length > 0 && "compare the hashes of the etcd members, and replace each one that differs",
     stale && `stop sending clients to member ${stale} until you know why it was stale`,
     run.writes?.some(({ lost }) => lost.count > 0) && "find out why writes were lost; the report lists their ids",
+    run.writes?.some(({ duplicated }) => duplicated.count > 0) &&
+      "find out why writes were stored more than once; the report lists their ids",
     (slo?.basis.code === "not-read-back" || run.writes?.some(({ error }) => error !== undefined)) &&
       "check by hand whether acknowledged writes are missing",
     ...next,

@@ -2,17 +2,19 @@
 import { idInDrill } from "../../../runner/core/fault-step.ts";
 import { count, listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
+import { hasKind } from "../../../runner/core/workload-ref.ts";
 import type { RunFacts, Unchecked } from "../../../runner/judging/index.ts";
 import { uncheckedCallers } from "../callers.ts";
 import { noteInWords } from "../endings.ts";
 import { faultName, sparedInPart } from "../faults.ts";
 import { actsOf } from "../../data/faults.ts";
+import { parseStreamName } from "../../data/stream-name.ts";
 import { withKeyRepeats } from "../../data/repeats.ts";
 import { qualificationInWords } from "../looks.ts";
 import { plural } from "../nouns.ts";
 import { observerName, untestedWaysInWords } from "../observers.ts";
 import { scalingInWords } from "../scaling.ts";
-import { aside, said, type Maybe } from "../sentences.ts";
+import { aside, firstLabel, said, type Maybe } from "../sentences.ts";
 import { sparedByZone } from "../spared.ts";
 import { longestEarlyOutage } from "../../data/outages.ts";
 import { distinctDoubts, doubtInWords } from "./doubts.ts";
@@ -43,6 +45,7 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
     ...(run.scaling ?? []).map((one) => scalingInWords(one, run).notTested),
     ...rolesNotTested(run),
     ...writesNotTested(run),
+    unwatchedNodes(run),
     onlyReads(run) && "writes, as the probes only sent GET requests",
     ...faultsNotTested(run),
     ...uncheckedInWords(run),
@@ -117,6 +120,22 @@ function writesNotTested({ writes = [], slos, run }: RunFacts): Maybe[] {
     return readBack !== "complete" && unread(noun, error);
   });
   return [...lines, hasUnreadEvents && unread("event")];
+}
+
+/** A node's requests go through its own proxy, so probes through the other nodes say nothing about them. */
+function unwatchedNodes({ faults, probes, scenario }: RunFacts): Maybe {
+  const watched = probes
+    .filter(({ name }) => scenario.probes[name]?.["via"] === "node-local")
+    .flatMap(({ streams }) => streams.flatMap(({ name }) => parseStreamName(name).path));
+  const hit = faults
+    .flatMap(({ targets }) => targets)
+    .flatMap(({ workload, node }) => (node !== undefined && hasKind(workload, "daemonset") ? firstLabel(node) : []));
+  const missed = [...new Set(hit)].filter((node) => !watched.includes(node));
+  return (
+    watched.length > 0 &&
+    missed.length > 0 &&
+    `requests through ${listedInProse(missed)}, where the pods that were hit run; only other nodes were measured`
+  );
 }
 
 /** A database often goes on answering reads while it can't take writes. */

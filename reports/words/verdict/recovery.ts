@@ -30,6 +30,7 @@ import {
   lastSlowSpell,
   endedWithUndo,
   passedAgainForMs,
+  passedSinceUndo,
 } from "../../data/recovery.ts";
 import { successionOf } from "./succession.ts";
 
@@ -132,7 +133,8 @@ function whyNotRecovered(run: RunFacts): Maybe {
       ? "unknown, as the run has recorded no end"
       : `not confirmed: the run stopped before it saw a full recovery, but ${cleaner} has made sure that no fault is left`;
   const [missing, unseen] = [missingAtEnd(run), unconfirmed(run)];
-  if (missing.length + unseen.length > 0 && endedWithUndo(run) && !isSeenDown(run))
+  const isUnproven = missing.length + unseen.length > 0 || !passedSinceUndo(probesOfUsers(run), run);
+  if (isUnproven && endedWithUndo(run) && !isSeenDown(run))
     return `not confirmed: firedrill undid ${undoneNames(run)}, but the run ended before it could see ${unseen.length > 0 ? `${listedInProse(unseen)} recover` : "a full recovery"}`;
   if (missing.length > 0) {
     const more = missing.length > maxMissing + 1 ? `; and ${missing.length - maxMissing} more` : "";
