@@ -10,6 +10,7 @@ import {
   messageOf,
   parseFaultId,
   privateFolder,
+  realClock,
   replaceFile,
 } from "../../runner/core/index.ts";
 import { judgeRun, reportSchema, type JudgedRun, type RunFacts } from "../../runner/judging/index.ts";
@@ -20,19 +21,19 @@ export async function reportOf(
   ...where: Parameters<typeof judgeRun>
 ): Promise<{ run: JudgedRun; problems: readonly string[] }> {
   const { run, problems } = await judgeRun(...where);
-  return { run: inWords(await withLiveness(run, where[0])), problems };
+  return { run: inWords(withSilence(run, realClock.wall())), problems };
 }
 
-/** The journal of a run without an end doesn't show whether that run is still going, but its lock does. */
-async function withLiveness(facts: RunFacts, folder: string): Promise<RunFacts> {
+/** While its probes run, a run that is alive writes to its journal every few seconds. */
+const silentAfterMs = 60_000;
+
+/** The judge only knows the journal, and not how long ago it stopped. */
+export function withSilence(facts: RunFacts, nowMs: number): RunFacts {
   const { verdict, run, phases } = facts;
-  // A lock elsewhere is judged by the journal, which may be silent for minutes while a run reads its writes back.
+  // Once it has recovered, a run stops its probes, and may take minutes to read their writes back.
   const isProbing = phases.every(({ phase }) => phase !== "recover" && phase !== "done");
-  if (verdict.basis.code !== "unfinished" || !isProbing || folder.endsWith(".ndjson")) return facts;
-  const isRunning = await (await import("../platform/locks.ts")).runningNow();
-  return (await isRunning(folder, run.id))
-    ? facts
-    : { ...facts, verdict: { ...verdict, basis: { code: "unfinished", isGone: true } } };
+  const isSilent = verdict.basis.code === "unfinished" && isProbing && nowMs - Date.parse(run.endedAt) > silentAfterMs;
+  return isSilent ? { ...facts, verdict: { ...verdict, basis: { code: "unfinished", isSilent } } } : facts;
 }
 
 /** Undefined if it left no usable journal: it was refused, or died at once. */

@@ -63,7 +63,9 @@ export function adviceFor(slo: SloFacts): string | undefined {
     case "no-data":
       return "find out why the probe gave no result, and run the drill again";
     case "not-exercised":
-      return "make sure that the probe's requests wait for the dependency, and run the drill again";
+      return slo.exercise?.value === "too-short"
+        ? "make the fault last longer than a request's timeout"
+        : "make sure that the probe's requests wait for the dependency, and run the drill again";
     case "no-pairs":
       return "use fewer keys, or a higher rate";
     case "copies-unseen":

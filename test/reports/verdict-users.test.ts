@@ -42,26 +42,30 @@ describe("what a verdict says about users", () => {
 
   it("names the nodes whose proxies were hit, if requests only went through others", () => {
     const targets = [{ kind: "pod", name: "linkerd-1", workload: "daemonset/linkerd", node: "node-2.internal" }];
-    const notTestedVia = (node: string): string =>
+    const notTestedVia = (path: string): string =>
       notTestedField(
         {
           ...held,
           faults: [{ ...held.faults[0]!, targets }],
           probes: held.probes.map((probe) => ({
             ...probe,
-            streams: probe.streams.map((stream) => ({ ...stream, name: `${probe.name}/${node}` })),
+            streams: probe.streams.map((stream) => ({ ...stream, name: probe.name + path })),
           })),
           scenario: { ...held.scenario, probes: { writes: { kind: "http", via: "node-local" } } },
         } as unknown as RunFacts,
         { says: "" },
       ).join("\n");
-    assert.match(notTestedVia("node-1"), /^requests through node-2, where the pods that were hit run; only other/m);
-    assert.doesNotMatch(notTestedVia("node-2"), /requests through/);
+    assert.match(notTestedVia("/node-1"), /^requests through node-2, where the pods that were hit run; only other/m);
+    assert.doesNotMatch(notTestedVia("/node-2") + notTestedVia(""), /requests through/);
   });
 
   it("begins with a warning if no measured request needed the dependency", () => {
-    const slos = held.slos.map((slo) => ({ ...slo, verdict: "inconclusive", basis: { code: "not-exercised" } }));
-    const [first] = impactField({ ...held, slos } as unknown as RunFacts, undefined);
-    assert.equal(first, "requests that need the dependency may have failed, but none of those was measured");
+    const impactIf = (value: string): string => {
+      const untested = { verdict: "inconclusive", basis: { code: "not-exercised" }, exercise: { value } };
+      const slos = held.slos.map((slo) => ({ ...slo, ...untested }));
+      return impactField({ ...held, slos } as unknown as RunFacts, undefined)[0]!;
+    };
+    assert.match(impactIf("not-waited-for"), /^requests that need the dependency may have failed, but none of those/);
+    assert.doesNotMatch(impactIf("too-short") + impactIf("never-tried"), /dependency/);
   });
 });

@@ -70,7 +70,7 @@ function unseenImpact(harms: readonly Harm[], hasCallers: boolean, run: RunFacts
   if (harms.length === 0 && !hasCallers) return "what users saw is unknown, as no requests were measured";
   if (run.run.outcome === null)
     return `what users saw is only known up to ${roughTime(run.run.endMs)} after ${originOf(run)}, without the requests that were then waiting for an answer`;
-  if (run.slos.some(({ basis }) => basis.code === "not-exercised"))
+  if (run.slos.some(({ basis, exercise }) => basis.code === "not-exercised" && exercise?.value === "not-waited-for"))
     return "requests that need the dependency may have failed, but none of those was measured";
   return (
     !hasCallers &&
@@ -258,7 +258,7 @@ function lostQuorum({ plan, faults, leader: terms }: RunFacts): Maybe {
     .toSorted((a, b) => b.toMs - b.fromMs - (a.toMs - a.fromMs));
   if (holds || voters - down - hit.size >= needed) return undefined;
   if (terms.length === 0)
-    return `${hit.size} of the ${voters} etcd members were hit; a quorum needs ${needed} to be up`;
+    return `${hit.size} of the ${voters} etcd members were hit${down > 0 ? `, with ${down} more already down` : ""}; a quorum needs ${needed} to be up`;
   return (
     longest &&
     `etcd lost its quorum, and had no leader for ${longest === terms.at(-1) ? "at least" : "about"} ${roughTime(longest.toMs - longest.fromMs)}`

@@ -13,7 +13,7 @@ export function nextField(run: RunFacts, { next = [], slo }: Result): string[] {
   const { value, basis, remedies = [], qualifications = [] } = run.verdict;
   const recover = commandLines(advice("recover", run.run.id));
   if (basis.code === "unfinished" && cleanedUpBy(run) === undefined)
-    return basis.isGone
+    return basis.isSilent
       ? [`undo what it left now with:${recover}`]
       : [`see with ${advice("status")} whether it is still running; if not, undo what it left with:${recover}`];
   if (actsOf(run).some(({ open, undone }) => open && undone))

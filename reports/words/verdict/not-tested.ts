@@ -126,13 +126,15 @@ function writesNotTested({ writes = [], slos, run }: RunFacts): Maybe[] {
 function unwatchedNodes({ faults, probes, scenario }: RunFacts): Maybe {
   const watched = probes
     .filter(({ name }) => scenario.probes[name]?.["via"] === "node-local")
-    .flatMap(({ streams }) => streams.flatMap(({ name }) => parseStreamName(name).path));
+    .flatMap(({ streams }) => streams.map(({ name }) => parseStreamName(name).path[0]));
   const hit = faults
     .flatMap(({ targets }) => targets)
     .flatMap(({ workload, node }) => (node !== undefined && hasKind(workload, "daemonset") ? firstLabel(node) : []));
   const missed = [...new Set(hit)].filter((node) => !watched.includes(node));
   return (
     watched.length > 0 &&
+    // The only stream of a probe is not named after its node.
+    !watched.includes(undefined) &&
     missed.length > 0 &&
     `requests through ${listedInProse(missed)}, where the pods that were hit run; only other nodes were measured`
   );

@@ -182,7 +182,9 @@ function stillFailing(run: RunFacts): Maybe {
   const harm = usersOf(run).find(({ probe }) =>
     probe.streams.some(({ outages }) => outages.some(({ end, late }) => !end && !late)),
   );
-  return harm && `${harm.still} when the run ${run.run.outcome === null ? "stopped" : "ended"}${aside(harm.label)}`;
+  return (
+    harm && `${harm.still} ${run.run.outcome === null ? "at the last check" : "when the run ended"}${aside(harm.label)}`
+  );
 }
 
 /** Otherwise a recovery that took longer than a held SLO allows looks like a contradiction. */

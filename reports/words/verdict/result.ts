@@ -65,7 +65,7 @@ export function resultOf(run: RunFacts): Result {
           says: `the run was killed before its end${run.verdict.value === "broken" ? ", but had already found a weakness" : ""}`,
           next: [runAgain],
         };
-      return basis.isGone
+      return basis.isSilent
         ? {
             says: "the run stopped before its end",
             why: [

@@ -223,7 +223,7 @@ export const verdictBasisSchema = oneOf("verdictBasis", "What decided the verdic
     pods: list(blockerSchema.extend({ target: targetSchema, why: recorded.describe("The API's reason, if any") })),
   }),
   fact("unfinished", "The journal stops before the run ended", {
-    isGone: z.literal(true).optional().describe("No process seemed to be running it when the report was made"),
+    isSilent: z.literal(true).optional().describe("Its last entry was over a minute old when the report was made"),
   }),
   fact("not-undone", "A fault may still be in force"),
   fact("undone-later", "The run couldn't undo everything, but it has been undone since"),
