@@ -150,7 +150,11 @@ describe("an SLO on the longest outage", () => {
 
   it("is not held without any answers", () => {
     const slo = judge(new JournalBuilder(drill()).fault(0, "zone").end(1_000, endMs).entries).slos[0]!;
-    says(slo, { verdict: "inconclusive", measured: "nothing", reason: "no data from probe writes" });
+    says(slo, {
+      verdict: "inconclusive",
+      measured: "nothing",
+      reason: "no data from probe writes; find out why the probe gave no result, and run the drill again",
+    });
   });
 
   it("applies to every stream of a probe, and names the worst", () => {

@@ -17,7 +17,10 @@ describe("an SLO that says never", () => {
   });
 
   it("is not held without any checks", () => {
-    says(judged({ never: true }, []), { verdict: "inconclusive", reason: "no data from probe writes" });
+    says(judged({ never: true }, []), {
+      verdict: "inconclusive",
+      reason: "no data from probe writes; find out why the probe gave no result, and run the drill again",
+    });
   });
 });
 
