@@ -246,6 +246,18 @@ describe("the fields of a verdict", () => {
     assert.doesNotMatch(causeWith(1, { probes, faults: drain }), /replica/);
   });
 
+  it("don't blame a member that is down if the run was interrupted, or the fault is still in force", () => {
+    const broken = judge(verdictJournals["broken: no recovery"]);
+    const causedBy = { code: "member-down", targets: ["peer-1"], why: "no answer" };
+    const causeWith = (more: object): string => {
+      const slos = broken.slos.map((slo) => ({ ...slo, causedBy }));
+      return causeField({ ...broken, slos, ...more } as unknown as RunFacts, { says: "" }).join("\n");
+    };
+    assert.match(causeWith({}), /^etcd does not come up on peer-1: no answer$/m);
+    assert.doesNotMatch(causeWith({ run: { ...broken.run, outcome: "interrupted" } }), /come up/);
+    assert.doesNotMatch(causeWith({ faults: [{ ...fault, open: true }] }), /come up/);
+  });
+
   it("don't call answers late if a probe was only waiting for something to finish", () => {
     const stillWith = (outages: object[]): string => {
       const probes = [{ name: "replicas", kind: "workload-available", streams: [{ bad: 0, outages }] }];

@@ -59,6 +59,16 @@ describe("what a verdict says about users", () => {
     assert.doesNotMatch(notTestedVia("/node-2") + notTestedVia(""), /requests through/);
   });
 
+  it("doesn't say that no request failed if the run died before any could time out", () => {
+    const killed = judge(verdictJournals["inconclusive: the run was killed"]);
+    const impactWith = (timeout: number): string => {
+      const scenario = { ...killed.scenario, probes: { writes: { kind: "etcd-write", timeout } } };
+      return impactField({ ...killed, scenario } as unknown as RunFacts, undefined).join("\n");
+    };
+    assert.match(impactWith(1_000), /^no etcd write failed/m);
+    assert.match(impactWith(30_000), /^what users saw is only known up to 10 s after the fault[^\n]*$/);
+  });
+
   it("begins with a warning if no measured request needed the dependency", () => {
     const impactIf = (value: string): string => {
       const untested = { verdict: "inconclusive", basis: { code: "not-exercised" }, exercise: { value } };

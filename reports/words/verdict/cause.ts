@@ -1,7 +1,7 @@
 // The field Cause: why the run has its verdict, in the platform's own words where it gave any.
 import { listedInProse } from "../../../runner/core/counts.ts";
 import { roughTime } from "../../../runner/core/durations.ts";
-import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
+import type { Cause, RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { causeInWords } from "../causes.ts";
 import { reasonOfEnd } from "../endings.ts";
 import { commonErrorInWords } from "../errors.ts";
@@ -25,13 +25,7 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
   const slos = isTested
     ? [decisive ?? [], run.slos.filter(({ verdict }) => verdict === "broken"), run.slos].flat()
     : [];
-  const [cause] = slos.flatMap(({ causedBy }) =>
-    // A step that is missing from the journal is no evidence by itself: the run may have stopped looking.
-    (causedBy?.code === "stuck" || causedBy?.code === "machine-gone") &&
-    (run.run.outcome === "interrupted" || !isSeenDown(run))
-      ? []
-      : (causedBy ?? []),
-  );
+  const [cause] = slos.flatMap(({ causedBy }) => (causedBy && !isPremature(causedBy, run) ? causedBy : []));
   const failing = value === "broken" && cause?.code !== "etcd-alarm" ? slos.filter(isAboutFailures) : [];
   const { ending } = run.run;
   const stoppedBy = ending?.code === "stop-condition" && probeOfStream(ending.trouble.stream, run);
@@ -56,6 +50,13 @@ export function causeField(run: RunFacts, { why = [], slo: decisive, doubts }: R
     ...baselineErrors(run),
     ...(run.verdict.remedies ?? []).map((remedy) => `firedrill's guess: ${remedy.cause}`),
   );
+}
+
+/** That something did not come back is no cause if the run stopped looking, or if the fault still prevented it. */
+function isPremature({ code }: Cause, run: RunFacts): boolean {
+  const isInterrupted = run.run.outcome === "interrupted";
+  if (code === "member-down") return isInterrupted || run.faults.some(({ open }) => open);
+  return (code === "stuck" || code === "machine-gone") && (isInterrupted || !isSeenDown(run));
 }
 
 function isAboutFailures({ verdict, form, measure }: SloFacts): boolean {

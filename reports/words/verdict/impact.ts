@@ -181,7 +181,7 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
   const { writes = [] } = run;
   const hasFailures = harms.some(isHarmed) || failedLoad(run) !== undefined;
   const groups = Map.groupBy(
-    harms.filter((harm) => troubleOf(harm, run) === undefined),
+    harms.filter((harm) => troubleOf(harm, run) === undefined && couldHaveFailed(harm, run)),
     (harm) => fineOf(harm, run),
   );
   return [...groups].map(([fine, same]) => {
@@ -202,6 +202,11 @@ function unharmed(harms: readonly Harm[], run: RunFacts): string[] {
     const slowest = slowestMs > 0 ? `, but the slowest took ${roughTime(slowestMs)}` : "";
     return `${whose}${fine}${isCounted ? ` (${sent}${pathsOf(same, run)} succeeded)` : ""}${slowest}`;
   });
+}
+
+/** If the run died within a probe's timeout, even a service that hung from the first fault on shows no failure. */
+function couldHaveFailed({ probe }: Harm, { run, scenario }: RunFacts): boolean {
+  return run.outcome !== null || run.endMs > Number(scenario.probes[probe.name]?.["timeout"] ?? 0);
 }
 
 /** That no request failed says little if they only went to a path such as `/healthz`. */

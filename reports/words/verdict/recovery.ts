@@ -42,7 +42,7 @@ export function recoveryField(run: RunFacts): string[] {
   const mayHaveHit = run.run.outcome === null && run.faults.length > 0;
   if (!mayHaveHit && run.faults.every(({ injectedMs, open }) => injectedMs === null && !open))
     return run.faults.some((fault) => fault.error !== null && wasReversed(fault, run))
-      ? said("firedrill undid whatever the failed injection had changed", servedAgain(run), stillFailing(run))
+      ? said("firedrill undid whatever the failed injection had changed", servedAgain(run))
       : said(stillFailing(run));
   const unrecovered = whyNotRecovered(run);
   // The first line then only says what is unknown.
