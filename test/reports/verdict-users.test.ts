@@ -63,7 +63,7 @@ describe("what a verdict says about users", () => {
     const killed = judge(verdictJournals["inconclusive: the run was killed"]);
     const impactWith = (timeout: number): string => {
       const scenario = { ...killed.scenario, probes: { writes: { kind: "etcd-write", timeout } } };
-      return impactField({ ...killed, scenario } as unknown as RunFacts, undefined).join("\n");
+      return impactField({ ...killed, scenario }, undefined).join("\n");
     };
     assert.match(impactWith(1_000), /^no etcd write failed/m);
     assert.match(impactWith(30_000), /^what users saw is only known up to 10 s after the fault[^\n]*$/);
