@@ -119,12 +119,16 @@ describe("network-cut", () => {
     assert.deepEqual((await one.plan({ select, peers: { names: ["there"] } })).objections, []);
   });
 
-  it("cuts only the given ports", async () => {
+  it("cuts only the given ports, and has no effect until the platform uses one", async () => {
     const one = machines.underTest(networkCut);
     const plan = await one.plan({ select, ports: [port + 1] });
     await one.inject(plan);
     assert.ok(connects("here") && connects("there"));
-    assert.ok((await one.observe(plan))[0]!.took, "a connection to that port was tried, and dropped");
+    const [unused] = await one.observe(plan);
+    assert.equal(unused!.took, false);
+    assert.equal(unused!.says, `here: no packet was exchanged with the peers on port ${port + 1}`);
+    machines.can("there", `bash -c 'echo hello > /dev/udp/${addresses.here}/${port + 1}'`);
+    assert.ok((await one.observe(plan))[0]!.took);
     await one.undo(plan);
   });
 

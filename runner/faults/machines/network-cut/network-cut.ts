@@ -17,6 +17,7 @@ import {
   hitsInWords,
   knocksAt,
   makesRules,
+  onAnyOf,
   onPorts,
   removesRules,
   type PacketEffects,
@@ -80,7 +81,7 @@ export default changesMachines({
     ),
     restore: removesRules(key),
     seen: `${countsHits(key, { absent: "nothing is cut off", knocks: knocksAt(cut.hosts ?? cut.known, cut.ports) })}
-if [ "$hits" = 0 ]; then echo 'not there has been no packet to or from the peers to drop'; else echo "took ${hitsInWords("packet")} dropped"; fi`,
+if [ "$hits" = 0 ]; then echo 'not no packet was exchanged with the peers${onAnyOf(cut.ports)}'; else echo "took ${hitsInWords("packet")} dropped"; fi`,
   }),
 
   ports: ({ ports }) => ports,

@@ -23,6 +23,7 @@ import {
   endsLanes,
   knocksAt,
   makesRules,
+  onAnyOf,
   onPorts,
   removesRules,
   slowEffects,
@@ -88,7 +89,7 @@ export default changesMachines({
       begin: `${makesRules(key, { hosts: hosts ?? "everybody", known, on: onPorts(ports) }, effects)}\n${startsLanes(key, slowness, hosts)}`,
       restore: `${removesRules(key)}\n${endsLanes(key)}`,
       seen: `${countsHits(key, { absent: "the network is not slowed down", knocks: knocksAt(hosts ?? known, ports), more: countsLate(key) })}
-if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet'; else echo "took ${hitsInWords("packet")} affected"; fi`,
+if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet${onAnyOf(ports)}'; else echo "took ${hitsInWords("packet")} affected"; fi`,
     };
   },
 

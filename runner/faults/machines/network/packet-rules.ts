@@ -152,9 +152,13 @@ done`;
 export const removesRules = (table: string): string => `tables=$(nft list tables) || exit 1
 if echo "$tables" | grep -qx 'table inet ${table}'; then nft delete table inet ${table} || exit 1; fi`;
 
-/** A command that generates traffic to a few of the peers. */
-export function knocksAt(hosts: readonly string[] = [], [port] = [22] as readonly number[]): string {
-  const knocks = hosts.slice(0, 3).map((host) => `knock ${quoted(host)} ${quoted(String(port))} &`);
+/**
+ * A command that generates traffic to a few of the peers. It generates none for a fault that is limited to ports: only
+ * the platform's own packets show that these are the right ports.
+ */
+export function knocksAt(hosts: readonly string[] = [], ports?: readonly number[]): string {
+  if (ports) return ":";
+  const knocks = hosts.slice(0, 3).map((host) => `knock ${quoted(host)} 22 &`);
   return `knock() { timeout 1 bash -c ': < "/dev/tcp/$0/$1"' "$1" "$2" || nc -z -w 1 "$1" "$2" || ping -c 1 -W 1 "$1"; }\n${knocks.join("\n")}\nwait`;
 }
 
@@ -179,6 +183,9 @@ if [ "$hits" = 0 ]; then
   } > /dev/null 2>&1
   hits=$(hits)
 fi`;
+
+/** For the end of a sentence: ` on port 80 or 443`. Empty if all ports are meant. */
+export const onAnyOf = (ports?: readonly number[]): string => (ports ? ` on port ${ports.join(" or ")}` : "");
 
 /** After `countsHits`, for use inside double quotes: `1 packet was`, `2 packets were`. */
 export const hitsInWords = (noun: string): string =>
