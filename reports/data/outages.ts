@@ -73,3 +73,8 @@ export function failuresOf(probe: JudgedProbe, part = { fromMs: 0, toMs: Infinit
 export function isHarmed({ bad, longest }: ProbeFailures): boolean {
   return bad > 0 || longest !== undefined;
 }
+
+/** A failure that was still going on at the probe's last check. An answer that is only overdue may yet be good. */
+export function openOutage({ streams }: JudgedProbe): Outage | undefined {
+  return streams.flatMap(({ outages }) => outages).find(({ end, late }) => !end && !late);
+}

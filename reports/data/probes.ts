@@ -1,7 +1,7 @@
 // Looks up the probes of a run.
 import type { ProbeTraits } from "../../runner/core/index.ts";
 import { probeTraits } from "../../runner/core/recorded-traits.ts";
-import { slowdowns } from "../../runner/core/slowdowns.ts";
+import { noticeable, slowdowns } from "../../runner/core/slowdowns.ts";
 import type { JudgedProbe, RunFacts } from "../../runner/judging/index.ts";
 
 /** The traits of the run's probe with this name. */
@@ -36,14 +36,14 @@ export function watchedProbes({ probes, slos }: RunFacts): RunFacts["probes"] {
   );
 }
 
-/** Users notice a single answer that takes this long, and this many times as long as usual. */
-const slowAnswer = { leastMs: 500, factor: 3 };
+/** Users notice a single answer that takes this long, if it is also noticeably slower than usual. */
+const slowAnswerMs = 500;
 
 /** The slowest answer since the first fault, which a median hides; zero unless users would notice it. */
 export function slowestAnswerMs({ streams }: JudgedProbe): number {
   return streams
     .flatMap(({ latency }) => {
-      const fromMs = Math.max(slowAnswer.leastMs, slowAnswer.factor * (slowdowns(latency, 1)?.usualMs ?? 0));
+      const fromMs = Math.max(slowAnswerMs, noticeable.factor * (slowdowns(latency, 1)?.usualMs ?? 0));
       return latency.filter(({ atMs, max }) => atMs > 0 && max >= fromMs);
     })
     .reduce((most, { max }) => Math.max(most, max), 0);

@@ -1,7 +1,7 @@
 /** What an autoscaler did, and what stopped it. */
 import { parseRef } from "../../runner/core/workload-ref.ts";
 import type { ScalingObstacle } from "../../runner/core/index.ts";
-import { count } from "../../runner/core/counts.ts";
+import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { RunFacts, ScalingFacts } from "../../runner/judging/index.ts";
 import { aside } from "./sentences.ts";
@@ -108,12 +108,21 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
   return { ...obstacle, did };
 }
 
-/** Such as `time for each step: metric rose 17 s · autoscaler decided 15 s · pod ready 14 s`. */
+const awaited: Readonly<Record<string, string>> = {
+  "metric rose": "the metric to rise",
+  "autoscaler decided": "the autoscaler to decide",
+  "waiting for a node": "a node to have room",
+  "pod ready": "the new pods to become ready",
+  "machine in service": "the new machines to enter service",
+};
+
+/** Such as `it took 15 s for the autoscaler to decide and 14 s for the new pods to become ready`. */
 export function scalingLines({ scaling = [] }: Pick<RunFacts, "scaling">): string[] {
   return scaling.flatMap((one) => {
     const { stages, rounds = 1 } = one;
-    const times = stages.map(({ stage, tookMs }) => `${stage} ${roughTime(tookMs)}`).join(" · ");
-    const title = `time for each step${scaling.length > 1 ? ` of ${nameOf(one)}` : ""}`;
-    return times === "" ? [] : `${title}${rounds > 1 ? `, added up over ${rounds} rounds of scaling` : ""}: ${times}`;
+    const times = stages.map(({ stage, tookMs }) => `${roughTime(tookMs)} for ${awaited[stage] ?? stage}`);
+    const whose = scaling.length > 1 ? `${nameOf(one)}: ` : "";
+    const total = rounds > 1 ? ` (the totals of ${rounds} rounds of scaling)` : "";
+    return times.length === 0 ? [] : `${whose}it took ${listedInProse(times, times.length)}${total}`;
   });
 }

@@ -164,15 +164,17 @@ export function runLine({ run, environment }: JudgedRun, code: (name: string) =>
 }
 
 export function reachOf({ instances, ...blastRadius }: NonNullable<JudgedRun["plan"]>["blastRadius"]): string {
-  return [
-    ...(instances === 0 && (blastRadius.pods ?? blastRadius.external) ? [] : [count(instances, "instance")]),
+  const parts = [
+    ...(instances === 0 ? [] : [count(instances, "instance")]),
     ...(["node", "pod", "database", "cache", "task"] as const).flatMap((kind) => {
       const hit = blastRadius[`${kind}s`];
       return hit === undefined ? [] : [count(hit, kind)];
     }),
     ...(blastRadius.external ? [count(blastRadius.external, "external target")] : []),
-    ...(blastRadius.meshPods ? [`and indirectly the whole mesh (${count(blastRadius.meshPods, "pod")})`] : []),
-  ].join(", ");
+  ];
+  if (blastRadius.meshPods)
+    parts.push(`${parts.length > 0 ? "and " : ""}indirectly the whole mesh (${count(blastRadius.meshPods, "pod")})`);
+  return parts.join(", ") || "no machine or pod is hit directly";
 }
 
 export function blastInWords(plan: NonNullable<JudgedRun["plan"]>): string {

@@ -57,7 +57,7 @@ export function slowdowns(
 }
 
 /** Users notice answers that take this many times as long as usual, and this much longer, if that goes on for a while. */
-const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
+export const noticeable = { factor: 3, byMs: 100, forMs: 2_000 };
 
 /** The slices of each stream in which answers were noticeably slower than before the fault. */
 export function slowSpells({ streams }: TimedProbe) {

@@ -58,6 +58,6 @@ describe("a store that loses one of three shards until its replica takes over", 
       const { length, partial } = outages.find((outage) => outage.length.min > 3_000)!;
       assert.ok(length.min <= failoverMs, `at least ${length.min} ms`);
       assert.ok(partial && partial.share > 0.1 && partial.share < 0.6, JSON.stringify(partial));
-      assert.match(verdictText(report.verdict), /Impact: .*(of the keys were affected|in that time, .* failed)/);
+      assert.match(verdictText(report.verdict), /Impact: .*(of the keys were affected|during that outage, .* failed)/);
     });
 });

@@ -69,6 +69,14 @@ describe("what a verdict says about users", () => {
     assert.match(impactWith(30_000), /^what users saw is only known up to 10 s after the fault[^\n]*$/);
   });
 
+  it("says that only the Kubernetes API was measured, also if the run was killed", () => {
+    const killed = judge(verdictJournals["inconclusive: the run was killed"]);
+    const probes = killed.probes.map((probe) => ({ ...probe, kind: "kube-api" }));
+    const [first, second] = impactField({ ...killed, probes }, undefined);
+    assert.match(first!, /^no requests to your services were measured/);
+    assert.match(second!, /^what users saw is only known up to/);
+  });
+
   it("begins with a warning if no measured request needed the dependency", () => {
     const impactIf = (value: string): string => {
       const untested = { verdict: "inconclusive", basis: { code: "not-exercised" }, exercise: { value } };

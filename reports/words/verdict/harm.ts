@@ -105,6 +105,6 @@ export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts
   if (seenBy.size > 0 && others.length > 0)
     return `it was seen ${isQuiet ? "only " : ""}from ${listedInProse([...seenBy].map(observerName))}`;
   return of >= minSample
-    ? `in that time, ${fractionInWords(share)}${subject === "single" ? " of the checks" : ""} failed`
+    ? `during that outage, ${fractionInWords(share)} of the ${subject === "single" ? "checks" : plural(sentBy(probe.name, run))} failed`
     : undefined;
 }

@@ -44,7 +44,7 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
     others.flatMap((slo) => (slo.verdict === verdict ? sloClause(slo, run) : []));
   const callers = callersOf(run);
   return said(
-    unseenImpact(harms, callers.length > 0, run),
+    ...unseenImpact(harms, callers.length > 0, run),
     ...losses.map(({ text }) => text),
     ...harms.map((harm) => troubleOf(harm, run)),
     ...harms.map((harm) => failedPublishes(harm, run)),
@@ -66,17 +66,18 @@ export function impactField(run: RunFacts, decisive: SloFacts | undefined): stri
 }
 
 /** Comes before the figures, so that nobody takes them for more than they cover. */
-function unseenImpact(harms: readonly Harm[], hasCallers: boolean, run: RunFacts): Maybe {
-  if (harms.length === 0 && !hasCallers) return "what users saw is unknown, as no requests were measured";
-  if (run.run.outcome === null)
-    return `what users saw is only known up to ${roughTime(run.run.endMs)} after ${originOf(run)}, without the requests that were then waiting for an answer`;
-  if (run.slos.some(({ basis, exercise }) => basis.code === "not-exercised" && exercise?.value === "not-waited-for"))
-    return "requests that need the dependency may have failed, but none of those was measured";
-  return (
+function unseenImpact(harms: readonly Harm[], hasCallers: boolean, run: RunFacts): Maybe[] {
+  if (harms.length === 0 && !hasCallers) return ["what users saw is unknown, as no requests were measured"];
+  return [
     !hasCallers &&
-    harms.every(({ probe }) => traitsOf(probe.name, run).layer === "api-server") &&
-    "no requests to your services were measured, only those to the Kubernetes API"
-  );
+      harms.every(({ probe }) => traitsOf(probe.name, run).layer === "api-server") &&
+      "no requests to your services were measured, only those to the Kubernetes API",
+    run.run.outcome === null
+      ? `what users saw is only known up to ${roughTime(run.run.endMs)} after ${originOf(run)}, without the requests that were then waiting for an answer`
+      : run.slos.some(
+          ({ basis, exercise }) => basis.code === "not-exercised" && exercise?.value === "not-waited-for",
+        ) && "requests that need the dependency may have failed, but none of those was measured",
+  ];
 }
 
 /** The sentence of a run that held: the worst that users saw. Undefined if no probe stood in for them. */

@@ -9,6 +9,7 @@ import { failuresIn } from "../callers.ts";
 import { absenceInWords, noteInWords, troubleInWords } from "../endings.ts";
 import { faultName } from "../faults.ts";
 import { actsOf, cleanedUpBy, isStillCutOff, plannedAct, wasReversed } from "../../data/faults.ts";
+import { openOutage } from "../../data/outages.ts";
 import { withKeyRepeats } from "../../data/repeats.ts";
 import { splitAtEnd } from "../../data/roles.ts";
 import { limitOf } from "../../data/slos.ts";
@@ -179,9 +180,7 @@ function servedAgain(run: RunFacts): Maybe {
 }
 
 function stillFailing(run: RunFacts): Maybe {
-  const harm = usersOf(run).find(({ probe }) =>
-    probe.streams.some(({ outages }) => outages.some(({ end, late }) => !end && !late)),
-  );
+  const harm = usersOf(run).find(({ probe }) => openOutage(probe));
   return (
     harm && `${harm.still} ${run.run.outcome === null ? "at the last check" : "when the run ended"}${aside(harm.label)}`
   );
@@ -262,9 +261,10 @@ function failingAtEnd(run: RunFacts, which: "all" | "seen"): Maybe[] {
   const { verdict, run: about, slos } = run;
   if (verdict.value === "held" || about.ending?.code === "recovered") return [];
   const stillBad = verdict.basis.code === "ended-early" ? (verdict.basis.stillBad ?? []) : [];
-  return watchedProbes(run).map(({ name, streams }) => {
+  return watchedProbes(run).map((watched) => {
+    const { name, streams } = watched;
     const { still, label } = watchedBy(name, run);
-    const open = streams.flatMap(({ outages }) => outages).find(({ end, late }) => !end && !late);
+    const open = openOutage(watched);
     if (open) return `${still} (probe ${name} reported “${open.why}”)`;
     if (streams.some((one) => stillBad.includes(one.name))) return `${still}${aside(label)}`;
     // A run also times out while it waits for a fault's effect.

@@ -74,7 +74,7 @@ describe("the report of a surge", () => {
       /^Broken: The service took 94 s to carry the higher load \(limit 60 s\)\..*from 10 to 30 requests.*2820 of 3950 requests failed.*scaled checkout from 2 to 4 pods/s,
     );
     assert.deepEqual(scalingLines(run), [
-      "time for each step: metric rose 17 s · autoscaler decided 15 s · waiting for a node 48 s · pod ready 14 s",
+      "it took 17 s for the metric to rise, 15 s for the autoscaler to decide, 48 s for a node to have room and 14 s for the new pods to become ready",
     ]);
     assert.equal(run.waterfall[0]!.slowest, "waiting for a node");
     assert.deepEqual(reportSchema.parse(JSON.parse(JSON.stringify(run))).scaling, run.scaling);
@@ -100,7 +100,7 @@ describe("the report of a surge", () => {
     const rounds = { 15: { desired: 3 }, 20: { ready: 3 }, 40: { desired: 5 }, 50: { ready: 5 } };
     const run = surge(50, { 10: high, ...rounds, 70: { desired: 6 }, 80: { ready: 6 }, 140: { desired: 2, ready: 2 } });
     assert.deepEqual(scalingLines(run), [
-      "time for each step, added up over 2 rounds of scaling: metric rose 10 s · autoscaler decided 25 s · pod ready 15 s",
+      "it took 10 s for the metric to rise, 25 s for the autoscaler to decide and 15 s for the new pods to become ready (the totals of 2 rounds of scaling)",
     ]);
     assert.match(verdictText(run.verdict), /^Held.*had recovered 51 s after.*from 2 to 6 pods, and back$/ms);
   });
@@ -112,7 +112,7 @@ describe("the report of a surge", () => {
 
   it("has no step for a metric that only the decision shows, as with KEDA", () => {
     assert.deepEqual(scalingLines(surge(40, { 30: { ...high, desired: 4 }, 40: { ready: 4 } })), [
-      "time for each step: autoscaler decided 30 s · pod ready 10 s",
+      "it took 30 s for the autoscaler to decide and 10 s for the new pods to become ready",
     ]);
   });
 
@@ -129,7 +129,9 @@ describe("the report of a surge", () => {
   it("starts from what is left if the fault scaled the workload down", () => {
     const run = surge(30, { 1: { desired: 1 }, 2: { ready: 1 }, 20: { desired: 2 }, 30: { ready: 2 } }, [hit]);
     assert.match(verdictText(run.verdict), /the autoscaler scaled checkout from 1 to 2 pods/);
-    assert.deepEqual(scalingLines(run), ["time for each step: autoscaler decided 20 s · pod ready 10 s"]);
+    assert.deepEqual(scalingLines(run), [
+      "it took 20 s for the autoscaler to decide and 10 s for the new pods to become ready",
+    ]);
   });
 
   it("says if only the minimum restored the workload", () => {

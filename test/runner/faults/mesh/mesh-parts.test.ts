@@ -77,7 +77,7 @@ describe("select.mesh", () => {
       assert.deepEqual([names(plan), plan.objections], [expected, []]);
       assert.match(plan.says, /affects the whole mesh \(.*: 7 pods in shop\)/);
       const radius = reachOf([{ ...plan, id: "f", kind: "k", when: "0s" }], one.aws.inventory());
-      assert.match(reachInWords(radius), /, and indirectly the whole mesh \(7 pods\)$/);
+      assert.match(reachInWords(radius), /^(1 pod, and )?indirectly the whole mesh \(7 pods\)$/);
     });
 
   for (const kind of ["linkerd", "istio"] as const)
