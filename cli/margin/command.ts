@@ -10,7 +10,10 @@ export const margin = command({
       value: "<name=lowest..highest>",
       help: "what to vary (required): a parameter of the drill, or the path of a number, duration or rate in it, such as probes.requests.rate=100/s..5000/s",
     },
-    peak: { value: "<value>", help: "today's peak, such as 1400/s: the edge is given as a multiple of it" },
+    peak: {
+      value: "<value>",
+      help: "today's peak, such as 1400/s: the highest value that held is given as a multiple of it",
+    },
     runs: { value: "<number>", help: "the most runs to make; 12 by default", range: [1, 200] },
     within: {
       value: "<duration>",

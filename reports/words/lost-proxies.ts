@@ -13,7 +13,7 @@ function grammarOf(pods: Fact["pods"]) {
 
 /** Which pods started without their mesh's proxy, and what became of them. */
 export function lostProxiesInWords({ pods: all, byHand }: Fact): string {
-  const why = "while the injector was down, as its webhook has failurePolicy Ignore";
+  const why = "while the injector was down (the injector's webhook has failurePolicy Ignore)";
   const pods = all.filter(({ hasEnded }) => !hasEnded);
   const ended = grammarOf(all.filter(({ hasEnded }) => hasEnded));
   const ran = `${ended.subject} ran without ${ended.its} proxy`;

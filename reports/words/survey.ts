@@ -293,7 +293,7 @@ export const strengthMeanings: Readonly<Record<Dependency["strength"], string>> 
 
 export const strengthLabel = (strength: string): string => strength.replace("-", " ");
 
-export const dependencyHeads = ["service", "depends on", "strength", "callers waited", "recovered", "new pod starts"];
+export const dependencyHeads = ["service", "depends on", "strength", "slowest request", "recovered", "new pod starts"];
 
 /** Goes under {@link dependencyHeads}. */
 export function dependencyRow(dependency: Dependency): string[] {

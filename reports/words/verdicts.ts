@@ -58,7 +58,7 @@ export function streamInWords(stream: JudgedStream): string {
 }
 
 export const scoreLegend =
-  "score: the room left in the tightest SLO; an outage of 8 s against a limit of 10 s scores 20%, and a missed SLO less than 0";
+  "score: how much room the tightest SLO had left. An outage of 8 s with a limit of 10 s scores 20%. A missed SLO has a negative score.";
 
 /** A score as it is shown: `37%`, `−4%`, or that it is not known. */
 export function scoreText(value: number | null): string {

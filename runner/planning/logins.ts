@@ -107,7 +107,7 @@ export function allowRefusals(
         if (new URL(url).origin !== origin || isAllowed(request, allow)) return [];
         const override = overrideIn(request);
         return override === undefined
-          ? `${who} would send ${method} ${request.path} with the login for ${origin}, but ${limit}; send one of those, or add this one there`
+          ? `${who} would send ${method} ${request.path} with the login for ${origin}, but ${limit}; change the request, or add it to that list`
           : `${who} has the ${override}, which may stand for another request, but ${limit}; remove the ${override}`;
       },
     );

@@ -95,7 +95,7 @@ describe("the environment's rules for a login", function () {
     const text = await firedrill(3, "plan", { probes, load });
     assert.match(
       text,
-      /probe page would send GET \/account with the login for .*\.allow in env.json is GET \/health, GET \/orders\/\*; send one of those, or add this one there/,
+      /probe page would send GET \/account with the login for .*\.allow in env.json is GET \/health, GET \/orders\/\*; change the request, or add it to that list/,
     );
     assert.deepEqual(
       [...text.matchAll(/refused: (.*?)(?: with the login|, which)/g)].map(([, what]) => what),

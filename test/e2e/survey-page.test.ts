@@ -90,7 +90,7 @@ describe("the page of a survey or a gate in a real browser", () => {
     assert.deepEqual(await shown(".neighbourhood h3"), ["cart-api"]);
     assert.match(
       (await shown(".side.to"))[0]!,
-      /auth-api.*callers waited: 310\sms · recovered: by itself · new pod starts: yes/,
+      /auth-api.*slowest request: 310\sms · recovered: by itself · new pod starts: yes/,
     );
   });
 

@@ -16,10 +16,9 @@ describe("the how-tos that start a lab of their own", function () {
       replace: {
         // test/alone/autoscaling-drills.test.ts runs the sabotage, and the last block needs the reader's own service.
         ...withoutBlocks("firedrill lab up", "firedrill init"),
-        // The numbers of outages and of rounds of scaling vary, and the wording with them.
+        // The number of outages varies, and the wording with it.
         "HELD 46 of 2021 requests failed": "HELD …",
-        "the longest of 2 outages lasted 2.2 s; in that time, about a third failed": "…",
-        "time for each step:": "time for each step…:",
+        "the longest of 2 outages lasted 2.2 s; during that outage, about a third of the requests failed": "…",
       },
     });
   });

@@ -54,7 +54,7 @@ describe("reports on many runs", () => {
       text,
       /^began \(UTC\) +drill +in +verdict +exit +took +recovered after +score +label +run\n2026-11-03 10:00 +etcd-zone-plus-one +lab +✗ broken +1 .*−25%.*\n2026-11-02 10:00 .*✓ held +0 /,
     );
-    assert.match(text, /^score: the room left in the tightest SLO/m);
+    assert.match(text, /^score: how much room the tightest SLO had left/m);
     assert.match(text, /Score by area.*\n +etcd +−25%/);
     assert.match(text, /Not listed\n {2}photos: it has no journal\n$/);
     assert.equal(historyText(listing([])), "no runs found\n");

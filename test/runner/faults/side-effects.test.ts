@@ -154,7 +154,7 @@ for (const kind of ["network-cut", "network-slow"])
       const { run } = await liveThrough({ fault: kinds.faults[kind]!, spec });
       assert.match(
         verdictText(run.verdict),
-        /machine peer-2 (?:was cut off on port 5432 \(from [^)]+, both ways\)|had its network degraded on port 5432 \(packets 200ms late\)) for /,
+        /machine peer-2 (?:was cut off on port 5432 \(from [^)]+\)|had its network degraded on port 5432 \(packets 200ms late\)) for /,
       );
     });
   });

@@ -88,7 +88,8 @@ if [ "$hits" = 0 ]; then echo 'not no packet was exchanged with the peers${onAny
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 
-  how: ({ peerNames = "everything", direction }) => `from ${peerNames}, ${ways[direction]}`,
+  how: ({ peerNames = "everything", direction }) =>
+    `from ${peerNames}${direction === "both" ? "" : `; ${ways[direction]}`}`,
   describe: ({ peerNames = "everything but the SSH connection of firedrill", direction, ports }, names) =>
     `cut ${names} off from ${peerNames}${ports ? ` on port ${ports.join(", ")}` : ""} (${ways[direction]}; undone by removing the rules, which the machine does itself if necessary)`,
 });
