@@ -12,14 +12,11 @@ const usualWidth = 160;
 const widestCell = 48;
 const gap = 2;
 /** Wraps titles onto two lines, so that columns are little wider than their cells. */
-const headWidth = 12;
+const narrowHead = 12;
 
-export function whatIfTable(forecast: Forecast, style: Style): string[] {
-  const { services } = forecast;
-  if (services.length === 0) return [];
+/** The columns that fit the terminal, each as its title's lines and its cells, and the failures that don't fit. */
+function layOut(forecast: Forecast, shown: readonly ServiceForecast[], style: Style, headWidth: number) {
   const [short, called] = [shortNames(forecast), shortServiceNames(forecast)];
-  const sorted = worstFirst(services);
-  const shown = sorted.slice(0, shownServices);
   const column = (title: string, textOf: (service: ServiceForecast) => string): string[][] => {
     const cells = shown.map((service) => visible(textOf(service)));
     const width = Math.max(headWidth, ...cells.map(({ length }) => length));
@@ -37,9 +34,17 @@ export function whatIfTable(forecast: Forecast, style: Style): string[] {
   let free = (style.columns ?? usualWidth) - [...first, last].reduce((sum, one) => sum + widthOf(one) + gap, -gap);
   const fits = all.findIndex(({ cells }) => (free -= widthOf(cells) + gap) < 0);
   const beside = fits === -1 ? all : all.slice(0, fits);
-  const below = all.slice(beside.length);
+  return { columns: [...first, ...beside.map(({ cells }) => cells), last], below: all.slice(beside.length) };
+}
 
-  const columns = [...first, ...beside.map(({ cells }) => cells), last];
+export function whatIfTable(forecast: Forecast, style: Style): string[] {
+  const { services } = forecast;
+  if (services.length === 0) return [];
+  const sorted = worstFirst(services);
+  const shown = sorted.slice(0, shownServices);
+  // Titles are easier to read on one line, so they are only wrapped to make room.
+  const wide = layOut(forecast, shown, style, widestCell);
+  const { columns, below } = wide.below.length === 0 ? wide : layOut(forecast, shown, style, narrowHead);
   const headHeight = Math.max(...columns.map(([head]) => head!.length));
   const heads = Array.from({ length: headHeight }, (_, line) =>
     columns.map(([head]) => head![line - headHeight + head!.length] ?? ""),
@@ -57,7 +62,7 @@ export function whatIfTable(forecast: Forecast, style: Style): string[] {
           ...linesBelow(
             below.map(({ failure }) => failure),
             sorted,
-            called,
+            shortServiceNames(forecast),
             style,
           ),
         ]

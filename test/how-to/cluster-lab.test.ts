@@ -52,9 +52,8 @@ describe("the how-tos for Kubernetes, in a lab", function () {
         "node-2": "…",
         "replicas is 1": "replicas is 1 …",
         "replication first.": "replication first. …",
-        "eu-west-1b": "eu-west-1b …",
-        "lost          down with": "lost … down with",
-        "down ~6 min  fine        down ~6 min": "down",
+        "lost  down with": "lost … down with",
+        "down ~6 min       fine             down ~6 min": "down",
         "any 2 of its 3 etcd machines": "…",
       },
     });
