@@ -222,8 +222,9 @@ export function observersInWords({ probes }: Scenario, plan: Plan, environment: 
       kind.traffic?.(spec, length).perSecond ?? kind.etcdRate?.(spec, length, plan.quorum?.voters ?? 1) ?? 0;
     return length === 0 ? [] : [`probe ${name}: ${formatRate(perSecond)} in all, from ${count(length, "observer")}`];
   });
-  const rights = [...observerRules.start, ...observerRules.remove].flatMap(
-    ({ verbs, resources }) => `${resources.join(" and ")} (${verbs.join(", ")})`,
+  const rules = [...observerRules.start, ...observerRules.remove];
+  const rights = [...Map.groupBy(rules, ({ resources }) => resources.join(" and "))].map(
+    ([resources, some]) => `${resources} (${some.flatMap(({ verbs }) => verbs).join(", ")})`,
   );
   return [
     ...places,

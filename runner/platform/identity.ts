@@ -58,17 +58,17 @@ export function awsRefusals({ aws }: Environment, { accountId, regions = [], gro
     ...(accountId === aws.accountId
       ? []
       : [
-          `the credentials belong to AWS account ${accountId || "(unknown)"}, the environment file names ${aws.accountId}; log in to that one, or name another environment file`,
+          `the credentials belong to AWS account ${accountId || "(unknown)"}, but the environment file names ${aws.accountId}; log in to that one, or name another environment file`,
         ]),
     ...(strangers.length === 0
       ? []
       : [
-          `Auto Scaling answers for AWS account ${strangers.map(shown).join(", ")}, the environment file names ${aws.accountId}; check aws.endpoint and aws.profile`,
+          `Auto Scaling answers for AWS account ${strangers.map(shown).join(", ")}, but the environment file names ${aws.accountId}; check aws.endpoint and aws.profile`,
         ]),
     ...(regions.length > 0 && elsewhere.length === 0
       ? []
       : [
-          `AWS answers from region ${elsewhere.map(shown).join(", ") || "(unknown)"}, the environment file names ${aws.region}; check aws.region and aws.endpoint`,
+          `AWS answers from region ${elsewhere.map(shown).join(", ") || "(unknown)"}, but the environment file names ${aws.region}; check aws.region and aws.endpoint`,
         ]),
   ];
 }
@@ -85,7 +85,7 @@ export function kubernetesRefusals(
       `in context ${kubernetes.context}, namespace ${kubernetes.namespaces![0]} ${clusterUid ? `has uid ${clusterUid}` : "doesn't exist"}, but the environment file names ${named}; check kubernetes.kubeconfig and kubernetes.context, or change kubernetes.namespaceUid if the namespace was recreated`,
     ];
   return [
-    `context ${kubernetes?.context} leads to Kubernetes cluster ${shown(clusterUid ?? "")}, the environment file names ${named}; check kubernetes.kubeconfig and kubernetes.context`,
+    `context ${kubernetes?.context} leads to Kubernetes cluster ${shown(clusterUid ?? "")}, but the environment file names ${named}; check kubernetes.kubeconfig and kubernetes.context`,
   ];
 }
 

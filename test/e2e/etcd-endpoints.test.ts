@@ -90,7 +90,7 @@ for (const { name, program, etcdctl } of someEtcds)
       assert.equal(code, 3);
       assert.match(
         stderr,
-        /^refused: the endpoints are those of etcd cluster [0-9a-f]+, the environment file names cafe/,
+        /^refused: the endpoints are those of etcd cluster [0-9a-f]+, but the environment file names cafe/,
       );
     });
 

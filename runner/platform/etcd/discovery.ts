@@ -265,6 +265,6 @@ export function etcdRefusals(
 ): string[] {
   if (!etcd || isCluster(etcd.clusterId, etcdClusterId)) return [];
   return [
-    `the endpoints are those of etcd cluster ${etcdClusterId || "(unknown)"}, the environment file names ${etcd.clusterId}; check etcd.endpoints`,
+    `the endpoints are those of etcd cluster ${etcdClusterId || "(unknown)"}, but the environment file names ${etcd.clusterId}; check etcd.endpoints`,
   ];
 }

@@ -197,7 +197,7 @@ describe("the guard, on Kubernetes", () => {
   it("refuses the wrong cluster, and one that can't be identified", () => {
     assert.match(
       refusals(web(1), { clusterUid: "other" })[0]!,
-      /^context staging leads to Kubernetes cluster other, the environment file names cluster-1/,
+      /^context staging leads to Kubernetes cluster other, but the environment file names cluster-1/,
     );
     assert.match(refusals(web(1), { clusterUid: "" })[0]!, /cluster \(unknown\)/);
   });

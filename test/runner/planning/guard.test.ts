@@ -165,7 +165,7 @@ describe("guard", () => {
     [
       "another one's account",
       kill([1], { identity: { ...identity, accountId: "999999999999" } }),
-      /AWS account 999999999999, the environment file names 123456789012/,
+      /AWS account 999999999999, but the environment file names 123456789012/,
     ],
     [
       "an account that could not be told",
@@ -175,7 +175,7 @@ describe("guard", () => {
     [
       "another one's etcd",
       kill([1], { identity: { ...identity, etcdClusterId: "beef" } }),
-      /etcd cluster beef, the environment file names cafe/,
+      /etcd cluster beef, but the environment file names cafe/,
     ],
     [
       "anything while etcd has an alarm",

@@ -35,7 +35,7 @@ describe("the identity of AWS", () => {
     [
       "another account",
       { accountId: "999999999999" },
-      /^the credentials belong to AWS account 999999999999, the environment file names 123456789012; log in/,
+      /^the credentials belong to AWS account 999999999999, but the environment file names 123456789012; log in/,
     ],
     ["an account that is not told", { accountId: "" }, /^the credentials belong to AWS account \(unknown\)/],
     [
@@ -51,7 +51,7 @@ describe("the identity of AWS", () => {
     [
       "another region",
       { regions: ["us-east-1"] },
-      /^AWS answers from region us-east-1, the environment file names eu-west-1; check aws\.region and aws\.endpoint/,
+      /^AWS answers from region us-east-1, but the environment file names eu-west-1; check aws\.region and aws\.endpoint/,
     ],
     ["two regions", { regions: ["eu-west-1", "us-east-1"] }, /^AWS answers from region us-east-1,/],
     ["a region that is not told", { regions: [] }, /^AWS answers from region \(unknown\)/],
@@ -75,7 +75,7 @@ describe("the identity of AWS", () => {
     assert.deepEqual(otherPlatform(environment, seen), []);
     assert.match(
       otherPlatform(environment, { ...seen, clusterUid: "uid-2" }).join(),
-      /^context prod leads to Kubernetes cluster uid-2, the environment file names uid-1; check/,
+      /^context prod leads to Kubernetes cluster uid-2, but the environment file names uid-1; check/,
     );
     assert.match(
       otherPlatform(environment, { ...seen, accountId: "999999999999" }).join(),

@@ -130,7 +130,7 @@ describe("what a dead run left behind", () => {
       ec2: async () => ({ regions: async () => ["us-east-1"] }),
     } as unknown as World;
     await assert.rejects(recoverNow(folder, { world: elsewhere }), {
-      message: /^refused: AWS answers from region us-east-1, the environment file names eu-west-1/,
+      message: /^refused: AWS answers from region us-east-1, but the environment file names eu-west-1/,
       exitCode: 3,
     });
     assert.deepEqual(service.log, []);

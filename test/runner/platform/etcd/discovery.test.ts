@@ -85,7 +85,7 @@ describe("etcd's members, whichever answers first", () => {
     assert.rejects(seen([[otherCluster("cafe")], [otherCluster("cafe")]], 0), {
       exitCode: 3,
       message:
-        /^refused: the endpoints are those of etcd cluster cafe, the environment file names beef; check etcd\.endpoints$/,
+        /^refused: the endpoints are those of etcd cluster cafe, but the environment file names beef; check etcd\.endpoints$/,
     }));
   it("are unknown if one is down and another belongs to a different cluster", () =>
     assert.rejects(seen([[down], [otherCluster("cafe")]], 0), {
