@@ -114,6 +114,7 @@ const awaited: Readonly<Record<string, string>> = {
   "waiting for a node": "a node to have room",
   "pod ready": "the new pods to become ready",
   "machine in service": "the new machines to enter service",
+  "load carried": "the service to catch up",
 };
 
 /** Such as `it took 15 s for the autoscaler to decide and 14 s for the new pods to become ready`. */
