@@ -106,6 +106,8 @@ export function userImpact(run: RunFacts): string | undefined {
   const limit = run.slos.find(
     (slo) => slo.probe === probe.name && slo.measure.code === "outage" && !partOf(slo) && !slo.among,
   );
+  // The share that failed during an outage would seem to contradict an SLO on the share of all requests.
+  if (!limit && longest.partial && closest?.measure.code === "share") return `${failuresInWords(worst)}${allowed}`;
   if (limit?.measure.code !== "outage" || limit.measure.length.max < longest.length.min)
     return `${whoFailed(worst)} for ${lengthInWords(longest.length, longest.lengthMs)}${allowed}`;
   const [{ length, bestMs }, limitMs] = [limit.measure, limitOf(limit)];

@@ -66,8 +66,13 @@ function joined(all: readonly Candidate[], log: FailureLog): Outage {
   // If its clients account for the failures, their own outages are exact, and the worst of them counts.
   const isExplained = clients.length > 0 && ofClients >= nearlyAll * shareOf(spanOf(all), log).failed;
   const parts = isExplained ? all.filter((one) => one.client ?? (!one.isInferred && isTotal(one, log))) : all;
-  const { start, end } = spanOf(parts);
+  const { start, end: widestEnd } = spanOf(parts);
   const most = (of: (one: Candidate) => number): number => parts.reduce((high, one) => Math.max(high, of(one)), 0);
+  // A part that is shorter than its requests' timeout ends when the first of them gave up, which proves no length.
+  const lastMs = most((one) =>
+    one.length.min > 0 || isPlain(one) ? (one.end?.min ?? Infinity) : (failuresIn(one, log).at(-1)?.lastMs ?? 0),
+  );
+  const end = widestEnd && { ...widestEnd, min: Math.min(widestEnd.min, Math.max(start.max, lastMs)) };
   // A total outage within a partial one may have been noticed sooner, or have lasted longer.
   const certainMs = end && !isExplained && parts.some(({ isInferred }) => isInferred) ? end.min - start.max : 0;
   const wholeMs = (end?.max ?? Infinity) - start.min;

@@ -55,6 +55,20 @@ describe("an outage of some users", () => {
     );
   });
 
+  it("is not proven to have lasted as long as its requests hung", async () => {
+    const hangs: Scene["fails"] = (one) => isBetween(one, 0, 600) && one.n % 2 === 0;
+    const run = await judged({
+      perSecond: 20,
+      fails: hangs,
+      takesMs: (one) => (hangs(one) ? 1_900 : undefined),
+      slos: [{ availability: 0.9 }],
+      drill: { probes: { p: { kind: "http", every: 250, timeout: 2_000 } } },
+      faultMs: 10_000,
+    });
+    assertOneOutage(run, 550);
+    assert.match(verdictText(run.verdict), /^Held: 6 of \d+ requests failed, which the SLO allows/);
+  });
+
   it("holds if it is within the limit", async () => {
     const run = await judged({ fails: aThirdFor20s, slos: [{ longestOutage: 25_000 }, { recoversWithin: 25_000 }] });
     assert.equal(run.verdict.value, "held");

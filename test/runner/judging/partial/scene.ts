@@ -19,7 +19,7 @@ export interface Request {
 
 export interface Scene {
   fails(request: Request): boolean;
-  /** How long a single check takes, by default 5 ms. */
+  /** How long a request or a check takes, by default 5 ms. */
   takesMs?(request: Request): number | undefined;
   /** Names the client of the n-th request, if the probe can tell. */
   readonly clientOf?: (n: number) => string;
@@ -62,9 +62,9 @@ export async function play(scene: Scene): Promise<JudgedRun> {
       };
       const sender: Sender = {
         send(done, _isBehind, sentTo) {
-          const { isBad, client } = next();
+          const { isBad, client, takesMs } = next();
           if (client !== undefined) sentTo?.(client);
-          return clock.schedule(clock.now() + latencyMs, () => done(isBad ? "5xx" : "ok"));
+          return clock.schedule(clock.now() + takesMs, () => done(isBad ? "5xx" : "ok"));
         },
         close() {},
       };
