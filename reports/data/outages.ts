@@ -1,3 +1,4 @@
+import { sum } from "../../runner/core/counts.ts";
 import type { Outage, RunFacts, JudgedProbe } from "../../runner/judging/index.ts";
 import { total } from "./probes.ts";
 
@@ -77,4 +78,12 @@ export function isHarmed({ bad, longest }: ProbeFailures): boolean {
 /** A failure that was still going on at the probe's last check. An answer that is only overdue may yet be good. */
 export function openOutage({ streams }: JudgedProbe): Outage | undefined {
   return streams.flatMap(({ outages }) => outages).find(({ end, late }) => !end && !late);
+}
+
+/** The streams that stand out by their failures since the first fault; empty unless they had most of them. */
+export function mostHarmedStreams(probe: JudgedProbe): string[] {
+  const all = probe.streams.map(({ name, bad, badBefore = 0 }) => ({ name, bad: bad - badBefore }));
+  const most = Math.max(...all.map(({ bad }) => bad));
+  const worst = all.filter(({ bad }) => bad > most / 4);
+  return 2 * sum(worst.map(({ bad }) => bad)) > total(probe, "bad") ? worst.map(({ name }) => name) : [];
 }

@@ -4,7 +4,7 @@ import type { ScalingObstacle } from "../../runner/core/index.ts";
 import { count, listedInProse } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { RunFacts, ScalingFacts } from "../../runner/judging/index.ts";
-import { aside } from "./sentences.ts";
+import { aside, was } from "./sentences.ts";
 
 /** A clause that can follow `because`. */
 export function obstacleText(
@@ -101,7 +101,7 @@ export function scalingInWords(scaling: ScalingFacts, { verdict, run }: RunFacts
   const end = scaling.scaledBack ? ", and back" : `; it had ${ready} when the run ended`;
   const did =
     peakDesired > peakReady
-      ? `the autoscaler asked for ${size(peakDesired)} of ${name}, but only ${peakReady} became ready${ready > peakReady ? ` in time${end}` : ""}`
+      ? `the autoscaler asked for ${size(peakDesired)} of ${name}, but only ${peakReady} ${was(peakReady)} ready${ready > peakReady ? ` in time${end}` : ""}`
       : peakReady > before
         ? `the autoscaler scaled ${name} from ${before} to ${size(peakReady)}${end}`
         : `the autoscaler left ${name} at ${size(peakReady)}`;

@@ -386,7 +386,7 @@ function otherThanApproved({ approved, seed }: DrillInput, { planHash }: Prepare
   if (approved === undefined || approved === planHash) return [];
   return [
     // Not about a run: a refusal before one.
-    `plan ${approved} was approved, and it is ${planHash} now: the drill, its settings, the environment file or the platform have changed since; look again: ${advice("plan", "--seed", String(seed))}`,
+    `the plan is now ${planHash} instead of ${approved}, because the drill, the options, the environment file or the platform have changed; look again: ${advice("plan", "--seed", String(seed))}`,
   ];
 }
 

@@ -38,11 +38,16 @@ export async function brokerCaveats(
       faults.flatMap((fault) => checks.topicsOnlyOn(takenAtOnce(fault).filter((one) => targets.includes(one)))),
     ),
   ];
+  const { seen = [], unseen = [] } = Object.groupBy(unreplicated, (topic) =>
+    probed.length === 0 || probed.includes(topic) ? "seen" : "unseen",
+  );
   return [
     behind.length > 0 &&
       `replicas on ${listed(behind, 3)} are already out of sync: losing another broker may stop writes, and the recovery doesn't wait for them`,
-    unreplicated.length > 0 &&
-      `no failover is possible for ${listed(unreplicated, 3)}, because the fault hits every replica of some partitions; more replicas would keep them available`,
+    unseen.length > 0 &&
+      `the drill sends no events to ${listed(unseen, 3)}, so it doesn't measure the outage there; the fault hits every replica of some partitions`,
+    seen.length > 0 &&
+      `no failover is possible for ${listed(seen, 3)}, because the fault hits every replica of some partitions; more replicas would keep them available`,
     ...ofRoles,
   ].filter((caveat) => caveat !== false);
 }

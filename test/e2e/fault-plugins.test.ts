@@ -79,7 +79,7 @@ describe("a fault from a plugin", function () {
     const { cwd, plugin, exits } = project();
     const [hash] = /\d+-[\da-f]{64}/.exec(await exits(0, ...plan))!;
     put(cwd, "off.ts", `${plugin} // edited`);
-    assert.match(await exits(3, ...run, "--plan", hash), /was approved, and it is .* now/);
+    assert.match(await exits(3, ...run, "--plan", hash), /the plan is now \S+ instead of /);
     put(cwd, "off.ts", plugin);
     await exits(0, ...run, "--plan", hash);
   });

@@ -121,7 +121,7 @@ describe("a run whose set-up fails", function () {
 
   const refusals: Record<string, [RegExp, () => Promise<unknown>]> = {
     "its target hasn't opted in": [/n1/, () => start({}, {}, { optIn: { labels: { chaos: "other" } } })],
-    "the plan isn't the approved one": [/was approved/, () => start({ approved: "other" })],
+    "the plan isn't the approved one": [/the plan is now /, () => start({ approved: "other" })],
     "earlier runs can't be read": [/it fails here/, () => start({ expect: fail })],
     "the user declines": [/it fails here/, () => start({ confirm: fail })],
     "the journal can't be made": [/can't be made/, () => start({ confirm: async () => block("journal.ndjson") })],

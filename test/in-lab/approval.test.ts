@@ -53,7 +53,7 @@ describe("a plan that was approved, in the lab", () => {
     const otherDrill = await run(3, "--plan", hash, "--undo-timeout", "59s");
     assert.match(
       otherDrill.stderr,
-      new RegExp(`^refused: plan ${hash} was approved, and it is \\d+-[0-9a-f]+ now: .*; look again: firedrill plan `),
+      new RegExp(`^refused: the plan is now \\d+-[0-9a-f]+ instead of ${hash}, .*; look again: firedrill plan `),
     );
     assert.deepEqual(await accountOf(lab), before);
 
@@ -68,7 +68,7 @@ describe("a plan that was approved, in the lab", () => {
       "Key=Name,Value=renamed.example.com",
     );
     const otherTarget = await run(3, "--plan", hash);
-    assert.match(otherTarget.stderr, /^refused: plan \S+ was approved, and it is /);
+    assert.match(otherTarget.stderr, /^refused: the plan is now \S+ instead of /);
     assert.ok(runs.isEmpty(), "nothing was begun");
     await expectInside(lab, "aws", "ec2", "terminate-instances", "--instance-ids", target);
   });

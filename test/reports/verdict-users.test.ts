@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { impactField } from "../../reports/words/verdict/impact.ts";
+import { nextField } from "../../reports/words/verdict/next.ts";
 import { notTestedField } from "../../reports/words/verdict/not-tested.ts";
 import { recoveryField } from "../../reports/words/verdict/recovery.ts";
 import type { RunFacts } from "../../runner/judging/index.ts";
@@ -34,9 +35,10 @@ describe("what a verdict says about users", () => {
       ...probe,
       streams: probe.streams.map((stream) => ({ ...stream, segments, unknown: 900 })),
     }));
-    const blind = { ...run, probes, run: { ...run.run, endMs: 5_100 } } as RunFacts;
+    const blind = { ...run, probes, run: { ...run.run, endMs: 5_100, rules: 5 } } as RunFacts;
     assert.match(impactField(blind, undefined)[0]!, /^what users saw is partly unknown: 750 checks succeeded, but 900/);
     assert.match(recoveryField(blind)[0]!, /^not confirmed: firedrill undid the fault, but the run ended before/);
+    assert.equal(nextField(blind, { says: "" })[0], "check that the platform has recovered");
     assert.match(recoveryField({ ...blind, probes: run.probes })[0]!, /^everything had recovered/);
   });
 
@@ -57,6 +59,16 @@ describe("what a verdict says about users", () => {
       ).join("\n");
     assert.match(notTestedVia("/node-1"), /^requests through node-2, where the pods that were hit run; only other/m);
     assert.doesNotMatch(notTestedVia("/node-2") + notTestedVia(""), /requests through/);
+  });
+
+  it("names the nodes that had most of the failures, and not those with a stray one", () => {
+    const probe = held.probes.find(({ name }) => name === "writes")!;
+    const impactWith = (...failures: number[]): string => {
+      const streams = failures.map((bad, n) => ({ ...probe.streams[0]!, name: `writes/node-${n}`, bad }));
+      return impactField({ ...held, probes: [{ ...probe, streams }] }, undefined)[0]!;
+    };
+    assert.match(impactWith(20, 22, 1, 2, 0), /; most of the failed checks went through node-0 and node-1/);
+    assert.match(impactWith(20, 22, 0), /; only the checks through node-0 and node-1 failed/);
   });
 
   it("doesn't say that no request failed if the run died before any could time out", () => {

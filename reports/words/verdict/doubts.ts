@@ -125,7 +125,6 @@ export function doubtInWords(doubt: Doubt, run: RunFacts): Said {
       return {
         says: "firedrill could not check whether everything recovered",
         why: doubt.why,
-        next: "check the platform yourself",
       };
   }
 }

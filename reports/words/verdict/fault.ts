@@ -85,8 +85,11 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
   const given = "to" in first ? "run" : "injected";
   const generic = genericName(id, first, run);
   const intention = said(planned?.participle && `to be ${planned.participle}`, planned?.how).join(" ");
+  const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
+  const where =
+    ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
   const attempt = (on: string, verb = "attempted"): string =>
-    `${generic} was ${verb}${on && ` on ${on}`}${aside(intention)} at ${timeOf(run, first.intentMs)} UTC`;
+    `${generic} was ${verb}${on && ` on ${on}`}${where}${aside(intention)} at ${timeOf(run, first.intentMs)} UTC`;
   if (steps.every(({ effect }) => effect?.value === "hit-nothing")) {
     const spared = mainTargets(steps.map((step) => ({ targets: step.spared.map(({ target }) => target) })));
     return `${attempt(subjectOf(spared, first, run).who)}, but found nothing to hit`;
@@ -114,9 +117,6 @@ function deedOf(id: string, steps: readonly FaultFacts[], run: RunFacts): string
       : (clause
           ?.replaceAll(/\{([^{|}]*)\|([^{|}]*)\}/g, isOne ? "$1" : "$2")
           .replaceAll("{targets}", () => who || "the platform") ?? `${generic} was ${given}${who && ` on ${who}`}`);
-  const ports = targets.every((target) => target.ports) ? [...new Set(targets.flatMap((target) => target.ports!))] : [];
-  const where =
-    ports.length > 0 ? ` on ${ports.length === 1 ? "port" : "ports"} ${listedInProse(ports.map(String))}` : "";
   return `${deed}${where}${momentOf(steps, run)}${aside(planned?.how)}${steps.length > 1 ? " one at a time," : ""} ${isUnseen ? `${at}, but the run stopped before it saw the effect` : whenOf(steps, at, run)}`;
 }
 

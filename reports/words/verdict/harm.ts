@@ -10,7 +10,7 @@ import { parseStreamName } from "../../data/stream-name.ts";
 import { total } from "../../data/probes.ts";
 import { lengthInWords } from "../times.ts";
 import { slowSpells } from "../../../runner/core/slowdowns.ts";
-import { type ProbeFailures, failuresOf } from "../../data/outages.ts";
+import { type ProbeFailures, failuresOf, mostHarmedStreams } from "../../data/outages.ts";
 
 export interface Harm extends ReturnType<typeof watchedBy>, ProbeFailures {
   readonly probe: JudgedProbe;
@@ -79,7 +79,7 @@ export function slownessInWords({ probe, bad, longest }: Harm): string | undefin
 }
 
 /** Who had the longest outage, if others were served meanwhile. */
-export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts): string | undefined {
+export function affectedInWords({ probe, longest, subject, failed }: Harm, run: RunFacts): string | undefined {
   const { observers } = run;
   const { clients, byKey, totalMs, share = 1, of = 0 } = longest?.partial ?? {};
   // An outage belongs to one stream, and other streams or probes may have been served meanwhile.
@@ -91,6 +91,9 @@ export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts
   const harmed = probe.streams.flatMap(({ name, bad, badBefore = 0 }) =>
     bad > badBefore ? parseStreamName(name).path.join("/") : [],
   );
+  const worst = mostHarmedStreams(probe).map((name) => parseStreamName(name).path.join("/"));
+  if (!observers && worst.length > 0 && worst.length < harmed.length && !harmed.includes(""))
+    return `most of the failed checks went through ${listedInProse(worst)}`;
   if (!observers && harmed.length > 0 && !harmed.includes(""))
     return harmed.length < probe.streams.length
       ? `only the checks through ${listedInProse(harmed)} failed`
@@ -105,6 +108,6 @@ export function affectedInWords({ probe, longest, subject }: Harm, run: RunFacts
   if (seenBy.size > 0 && others.length > 0)
     return `it was seen ${isQuiet ? "only " : ""}from ${listedInProse([...seenBy].map(observerName))}`;
   return of >= minSample
-    ? `during that outage, ${fractionInWords(share)} of the ${subject === "single" ? "checks" : plural(sentBy(probe.name, run))} failed`
+    ? `during that outage, ${fractionInWords(share)} of the ${subject === "single" ? "checks failed" : failed}`
     : undefined;
 }

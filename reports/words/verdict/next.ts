@@ -5,8 +5,8 @@ import type { RunFacts, SloFacts } from "../../../runner/judging/index.ts";
 import { actsOf, cleanedUpBy } from "../../data/faults.ts";
 import { scalingInWords } from "../scaling.ts";
 import { said, type Maybe } from "../sentences.ts";
-import { isSeenDown, missingAtEnd } from "./recovery.ts";
-import { divergedMembers, staleMember, unconfirmed } from "../../data/recovery.ts";
+import { isSeenDown, missingAtEnd, whyNotRecovered } from "./recovery.ts";
+import { divergedMembers, staleMember } from "../../data/recovery.ts";
 import type { Result } from "./result.ts";
 
 export function nextField(run: RunFacts, { next = [], slo }: Result): string[] {
@@ -45,8 +45,8 @@ export function nextField(run: RunFacts, { next = [], slo }: Result): string[] {
 function whatToCheck(run: RunFacts): Maybe {
   if (run.run.outcome !== null && isSeenDown(run)) return "check the platform now, as it may still need repair";
   // Older rules did not wait for targets.
-  const isUnconfirmed = missingAtEnd(run).length > 0 || (run.run.rules >= 3 && unconfirmed(run).length > 0);
-  return (run.run.outcome === null || isUnconfirmed) && "check that the platform has recovered";
+  const isUnconfirmed = run.run.rules >= 3 ? whyNotRecovered(run) : run.run.outcome === null || missingAtEnd(run)[0];
+  return Boolean(isUnconfirmed) && "check that the platform has recovered";
 }
 
 /** A surge was too much for the service, and no probe watched whether it scaled. */

@@ -123,7 +123,7 @@ function undoneNames(run: RunFacts): string {
 }
 
 /** Undefined if everything was seen to recover. */
-function whyNotRecovered(run: RunFacts): Maybe {
+export function whyNotRecovered(run: RunFacts): Maybe {
   const open = actsOf(run).filter((fault) => fault.open);
   if (open.length > 0)
     return `not confirmed: ${listedInProse(open.map((fault) => faultName(fault, run)))} may still be in force`;

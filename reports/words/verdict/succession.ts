@@ -53,10 +53,13 @@ function newLeader({ leader: terms }: RunFacts): Maybe {
 function successors({ waterfall, targets, faults }: RunFacts): Maybe[] {
   const through = (step: string) =>
     waterfall.filter(({ steps, whole }) => whole && steps.some((one) => one.step === step && one.at));
+  const nodes = new Set(faults.flatMap((fault) => fault.targets).flatMap(({ name, node }) => (node ? name : [])));
   const replaced = (noun: string, step: string): Maybe => {
     const all = through(step);
     const names = [...new Set(all.map(({ target }) => target))];
-    const whom = names.length < all.length && noun === "machine" ? "the lost ones" : listedInProse(names);
+    // Machines of one group share a name, and the field Fault calls a node by another one.
+    const isVague = noun === "machine" && (names.length < all.length || names.some((name) => nodes.has(name)));
+    const whom = isVague ? `the lost ${all.length === 1 ? "one" : "ones"}` : listedInProse(names);
     return all.length > 0 && `${count(all.length, `new ${noun}`)} replaced ${whom}`;
   };
   const killed = new Set(faults.flatMap(({ id, undone, open }) => (undone === null && !open ? id : [])));

@@ -268,7 +268,7 @@ describe("a game day", () => {
 
   it("asks whether to continue when the agreed plan is refused because the platform changed", async () => {
     day.drills.set("one", {
-      end: { code: 3, run: null, said: ["refused: plan 1-abc was approved, and it is 1-def now"] },
+      end: { code: 3, run: null, said: ["refused: the plan is now 1-def instead of 1-abc"] },
     });
     const judged = await day.run(two, ...go, "kim: no", "");
     assert.deepEqual(

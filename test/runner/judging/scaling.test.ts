@@ -200,7 +200,7 @@ describe("the report of a surge", () => {
     assert.deepEqual(missing, ["waiting for a node", "pod ready", "load carried"]);
     assert.match(
       verdictText(run.verdict),
-      /asked for 4 pods of checkout, but only 2 became ready\n.*Cause: no node fits/s,
+      /asked for 4 pods of checkout, but only 2 were ready\n.*Cause: no node fits/s,
     );
   });
 

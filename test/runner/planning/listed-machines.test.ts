@@ -90,6 +90,9 @@ describe("outside AWS, where the file calls the machine of node-1 m1,", () => {
     const [caveat, ...others] = await brokerCaveats([{ targets: [whole] }] as never, inventory, input as never);
     assert.match(caveat!, /^no failover is possible for audit, because the fault hits every replica/);
     assert.deepEqual(others, []);
+    const probing = { ...input, scenario: { probes: { events: { kind: "events", topic: "orders" } }, faults: [] } };
+    const [unprobed] = await brokerCaveats([{ targets: [whole] }] as never, inventory, probing as never);
+    assert.match(unprobed!, /^the drill sends no events to audit, so it doesn't measure the outage there/);
     const other = { ...whole, kind: "process", machine: whole.id, port: 9093 };
     assert.deepEqual(await brokerCaveats([{ targets: [other] }] as never, inventory, input as never), []);
   });

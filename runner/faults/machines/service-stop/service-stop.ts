@@ -78,7 +78,11 @@ if is_starting ${units}; then echo ${units} is starting; else echo ${units} is r
 if is_starting ${units}; then echo not ${services} is starting; exit; fi
 for unit in ${units}; do
   state=$(systemctl is-active "$unit")
-  case $state in inactive | failed) ;; *) echo "not $unit is $state"; exit ;; esac
+  case $state in
+    inactive | failed) ;;
+    deactivating) echo "not $unit was still shutting down, so the fault has to last longer"; exit ;;
+    *) echo "not $unit is $state"; exit ;;
+  esac
 done
 echo took ${services} is stopped`,
     };
