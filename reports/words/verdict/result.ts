@@ -95,6 +95,7 @@ export function resultOf(run: RunFacts): Result {
 
 const maxExampleLength = 160;
 const runAgain = "run the drill again";
+const runElsewhere = `${runAgain} on a machine that is less busy`;
 const investigate = "find out why the stop condition was met, before you run the drill again";
 
 function noBaseline(what: string, run: RunFacts): Result {
@@ -103,13 +104,9 @@ function noBaseline(what: string, run: RunFacts): Result {
   // A stall makes checks end without a result, so it does not explain those that failed.
   const isStalled = ending?.code === "no-baseline" && ending.stalled;
   if (isStalled && run.probes.every(({ streams }) => streams.every(({ bad }) => bad === 0)))
-    return {
-      says: `${what}, because firedrill's own machine was too busy`,
-      why,
-      next: [`${runAgain} on a machine that is less busy`],
-    };
+    return { says: `${what}, because firedrill's own machine was too busy`, why, next: [runElsewhere] };
   const next = routeAdvice(run) ?? [
-    `check that the service is healthy and that the probes ask the right address, and then ${runAgain}`,
+    `check that the service is healthy and that the probes ask the right address, and then ${isStalled ? runElsewhere : runAgain}`,
   ];
   return { says: `${what}, because the probes were not passing beforehand`, why, next };
 }
