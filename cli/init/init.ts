@@ -162,7 +162,8 @@ function environmentText(environment: WrittenEnvironment): string {
     const reason = reasons[key.value];
     if (reason) Object.assign(key, { spaceBefore: key.value !== "name", commentBefore: ` ${reason}` });
   }
-  document.commentBefore = " Written by firedrill init. All keys: firedrill explain environment";
+  document.commentBefore =
+    " Written by firedrill init. To look up a key, such as limits: firedrill explain environment.limits";
   document.comment = ` For CI and colleagues, share the lock through a store, a Lease or a host, such as:\n ${sharedLockLine(environment)}`;
   return laidOut(document);
 }

@@ -26,7 +26,7 @@ export const list = command({
 
 export const explain = command({
   takes: "<name>",
-  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; a drill: what it does and needs, and how to run it; or the keys of a file: ${schemaKinds.join(", ")}`,
+  help: `explain a fault or a probe: its keys, what undoes it, the permissions it needs, and an example; a drill: what it does and needs, and how to run it; one key of a file, such as environment.limits; or all keys of a file: ${schemaKinds.join(", ")}`,
   completes: "kinds",
   options: {
     schema: { help: "print the file's JSON Schema, with which editors check and complete it" },

@@ -27,6 +27,12 @@ export async function explainCommand(
   if (schema) throw new ExpectedError(`there is no JSON Schema of "${name}"; ${suggestOne(name, files)}`);
   const drills = await catalogue();
   const isDrill = drills.includes(name) || /\/|\.(ya?ml|json)$/.test(name);
+  const owner = isDrill ? undefined : files.find((one) => name.startsWith(`${one}.`));
+  if (owner) {
+    const { explainKey } = await import("./schema.ts");
+    process.stdout.write(await explainKey(owner, name.slice(owner.length + 1), columns));
+    return exitCodes.held;
+  }
   const builtIn = await loadKinds();
   const isBuiltIn = name in builtIn.faults || name in builtIn.probes;
   const environment = isBuiltIn || (isDrill && env === undefined) ? undefined : await environmentWithPlugins({ env });

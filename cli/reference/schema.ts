@@ -1,8 +1,10 @@
+import { ExpectedError } from "../../runner/core/index.ts";
 import { reportSchema } from "../../runner/judging/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { gamedaySchema } from "../../scenarios/gameday.ts";
 import { drillJsonSchema, fileJsonSchema, type JsonSchema } from "../../scenarios/json-schema.ts";
 import { keysOf } from "../../scenarios/keys.ts";
+import { nearest } from "../../scenarios/nearest.ts";
 import { scenarioSchema } from "../../scenarios/schema.ts";
 import { suiteSchema } from "../../scenarios/suite.ts";
 import { environmentSchema, takesReference } from "../../runner/environment/index.ts";
@@ -23,9 +25,34 @@ export async function schemaText(kind: SchemaKind, env?: string): Promise<string
   return `${JSON.stringify(await schemas[kind](env), null, 2)}\n`;
 }
 
+/** Without the keys of each kind of fault and probe, which have pages of their own. */
+async function ownSchema(kind: SchemaKind): Promise<JsonSchema> {
+  return kind === "drill" ? fileJsonSchema(scenarioSchema, "A firedrill drill") : schemas[kind]();
+}
+
+/**
+ * Explains one key of a file, and the keys below it.
+ *
+ * @param path such as `kubernetes.context`
+ * @throws ExpectedError if the file has no such key
+ */
+export async function explainKey(kind: SchemaKind, path: string, columns: number): Promise<string> {
+  const schema = await ownSchema(kind);
+  const all = keysOf(schema);
+  const keys = all.filter(({ name }) => name === path || name.startsWith(`${path}.`) || name.startsWith(`${path}[`));
+  if (keys.length === 0) {
+    const near = nearest(
+      path,
+      all.map(({ name }) => name),
+    );
+    const hint = near === undefined ? `see firedrill explain ${kind}` : `did you mean ${kind}.${near}?`;
+    throw new ExpectedError(`there is no key "${path}" in this kind of file; ${hint}`);
+  }
+  return sections([[schema.title ?? kind, keys.flatMap((key) => keyLines(key, columns))]]);
+}
+
 export async function explainFile(kind: SchemaKind, columns: number): Promise<string> {
-  // Without the keys of each kind of fault and probe, which have pages of their own.
-  const schema = kind === "drill" ? fileJsonSchema(scenarioSchema, "A firedrill drill") : await schemas[kind]();
+  const schema = await ownSchema(kind);
   const all = keysOf(schema);
   // A report has hundreds of nested keys, for which its JSON Schema is the better reference.
   const keys =

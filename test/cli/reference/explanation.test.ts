@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { explanationsOf } from "../../../cli/reference/explanation.ts";
 import { environmentSchema } from "../../../runner/environment/index.ts";
 import { loadKinds } from "../../../runner/kinds/kinds.ts";
-import { explainFile } from "../../../cli/reference/schema.ts";
+import { explainFile, explainKey } from "../../../cli/reference/schema.ts";
 
 const kinds = await loadKinds();
 const explained = (name: string, columns = 80): string => explanationsOf(kinds, name, columns).join("\n");
@@ -106,4 +106,11 @@ describe("the explanation of a file", () => {
       assert.doesNotMatch(text, /^.{81}|\(undefined|\[object/m);
     });
   }
+
+  it("describes one key and those below it, and suggests a key for a mistyped one", async () => {
+    const text = await explainKey("environment", "kubernetes", 80);
+    assert.match(text, /^ {2}kubernetes\.context /m);
+    assert.doesNotMatch(text, /^ {2}(?!kubernetes)\w/m);
+    await assert.rejects(explainKey("environment", "limit", 80), /did you mean environment\.limits\?/);
+  });
 });
