@@ -154,7 +154,7 @@ export default defineFault({
       objections: [
         ...(vpcs.length > 1
           ? [
-              `the subnets are in ${vpcs.length} VPCs (${vpcs.join(", ")}), but an ACL belongs to a single VPC; use one fault per VPC`,
+              `the subnets are in ${vpcs.length} VPCs (${vpcs.join(", ")}), but an ACL belongs to a single VPC; use one fault per VPC, and choose its subnets by their tags with the key subnets`,
             ]
           : []),
         ...(spec.scope === "zone"
@@ -162,7 +162,8 @@ export default defineFault({
           : []),
         ...ownAcls.noRoom({ vpc, subnets, scope: spec.scope }, context),
         ...subnets
-          .filter(({ original }) => original === "")
+          // Only the ACLs of the first VPC were read.
+          .filter(({ original }) => original === "" && vpcs.length === 1)
           .map(({ id }) => `subnet ${id} has no network ACL according to EC2`),
         ...marked,
         ...unlisted.objections,
