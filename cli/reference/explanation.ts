@@ -89,11 +89,8 @@ function page({ name, kind, what, undo, keys, example }: Page, columns: number):
       what === "probe" ? [] : fitted([[common.map((key) => key.name).join(", ")]], columns),
     ],
     [
-      "Keys of select",
-      fitted(
-        select.map((key) => [key.name, key.description]),
-        columns,
-      ),
+      "Keys of select (see firedrill explain drill.faults.select)",
+      select.length === 0 ? [] : fitted([[select.map((key) => key.name).join(", ")]], columns),
     ],
     [
       "Permissions (for a whole drill: firedrill permissions <file>)",

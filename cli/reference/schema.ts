@@ -39,11 +39,13 @@ async function ownSchema(kind: SchemaKind): Promise<JsonSchema> {
 export async function explainKey(kind: SchemaKind, path: string, columns: number): Promise<string> {
   const schema = await ownSchema(kind);
   const all = keysOf(schema);
-  const keys = all.filter(({ name }) => name === path || name.startsWith(`${path}.`) || name.startsWith(`${path}[`));
+  // Nobody should have to type the brackets of a list, as in `faults[].select`.
+  const plain = (name: string): string => name.replaceAll("[]", "");
+  const keys = all.filter(({ name }) => `${plain(name)}.`.startsWith(`${plain(path)}.`));
   if (keys.length === 0) {
     const near = nearest(
       path,
-      all.map(({ name }) => name),
+      all.map(({ name }) => plain(name)),
     );
     const hint = near === undefined ? `see firedrill explain ${kind}` : `did you mean ${kind}.${near}?`;
     throw new ExpectedError(`there is no key "${path}" in this kind of file; ${hint}`);

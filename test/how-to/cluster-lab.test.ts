@@ -14,11 +14,7 @@ describe("the how-tos for Kubernetes, in a lab", function () {
   it("pods: the workload is opted in, and keeps serving without one pod", async () => {
     await followPage("docs/how-to/pods.md", {
       ...(await withCredentials(lab)),
-      replace: {
-        // The lab has no controller that elects a leader.
-        ...withoutBlocks("firedrill run pod-kill --set workload=controller"),
-        ...confirmed("run pod-kill"),
-      },
+      replace: confirmed("run pod-kill"),
     });
   });
 
@@ -100,8 +96,6 @@ describe("the how-tos for Kubernetes, in a lab", function () {
     const home = await followPage("docs/how-to/gate.md", {
       ...(await withEnvironment(lab, "environments/staging.yaml")),
       files: ["gates/shop.yaml"],
-      // The baseline needs many runs, so it is recorded without a lab.
-      onlyWithOutput: true,
     });
     assert.match(textAt(home, "junit.xml"), /rollout-under-load/);
   });

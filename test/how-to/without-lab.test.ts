@@ -144,18 +144,16 @@ describe("the how-tos that need no lab", function () {
     assert.deepEqual(globSync("down", { cwd: home }), []);
   });
 
-  it("gate: a baseline is recorded, merged and compared with", async () => {
+  it("baseline: it is recorded, merged and compared with", async () => {
     const service = await smallService();
     const commands = keysOf(service).replaceAll('"down"]', `"${service.folder}/down"]`);
     const git = "git -c user.name=t -c user.email=t@example.com";
-    const home = await followPage("docs/how-to/gate.md", {
+    const home = await followPage("docs/how-to/baseline.md", {
       before:
         saved("environments/staging.yaml", `name: staging\n${commands}`) +
         saved("gates/etcd.yaml", "name: etcd\ndrills: [{ drill: ./short.json }]") +
         typed(`cp ${service.folder}/short.json gates`),
       replace: {
-        // That block runs in the lab.
-        ...withoutBlocks("firedrill gate gates/shop.yaml"),
         "--repeat 20": "--repeat 6",
         "--repeat 10": "--repeat 5",
         "# writes gates/etcd.baseline.json": `\ngit init -qb main && git add gates && ${git} commit -qm baseline`,

@@ -42,11 +42,8 @@ describe("the explanation of a kind", () => {
   });
 
   it("lists only the select keys that the kind accepts", () => {
-    const [, selects = ""] = /^Keys of select\n(.*?)\n\n/ms.exec(explained("node-loss")) ?? [];
-    assert.deepEqual(
-      [...selects.matchAll(/^ {2}(\w+)/gm)].map(([, key]) => key),
-      ["node", "labels", "zone", "notZone", "names", "pick"],
-    );
+    const [, selects = ""] = /^Keys of select .*?\n(.*?)\n\n/ms.exec(explained("node-loss")) ?? [];
+    assert.equal(selects.trim(), "node, labels, zone, notZone, names, pick");
     assert.doesNotMatch(explained("etcd-write"), /^Keys of select/m);
   });
 
@@ -111,6 +108,10 @@ describe("the explanation of a file", () => {
     const text = await explainKey("environment", "kubernetes", 80);
     assert.match(text, /^ {2}kubernetes\.context /m);
     assert.doesNotMatch(text, /^ {2}(?!kubernetes)\w/m);
+    assert.match(
+      await explainKey("drill", "faults.select", 80),
+      /^ {2}faults\[\]\.select\.notZone .*\n +All zones but/m,
+    );
     await assert.rejects(explainKey("environment", "limit", 80), /did you mean environment\.limits\?/);
   });
 });
