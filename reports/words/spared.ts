@@ -14,7 +14,7 @@ export function zonesInWords(plan: Pick<Plan, "spared" | "blastRadius">): string
   const others = plan.blastRadius.zonesLost.filter((zone) => !whole.includes(zone));
   return [
     ...(whole.length > 0 ? [`whole zones hit: ${listed(whole)}`] : []),
-    ...(others.length > 0 ? [`these are all the machines of their role in ${listed(others)}`] : []),
+    ...(others.length > 0 ? [`every machine of their role in ${listed(others)} is hit`] : []),
   ];
 }
 

@@ -29,7 +29,7 @@ export const statusWords = {
   noJournal: "it has no journal: it is not a firedrill run, or was refused before it began",
   unfinished: "under way, or killed before its report was written",
   notUndone: ({ started, open }: Pick<LeftRun, "started" | "open">) =>
-    `run ${started.run} did not undo ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")}`,
+    `run ${started.run} has not undone ${open.map(({ id, says }) => `fault ${id} (${says})`).join(", ")}`,
   diedWithLock: ({ run, environment }: LockRecord, where: string) =>
     `run ${run} has died holding the lock of environment ${environment} (${where})`,
   nothingKnown: (isRunning: boolean) =>

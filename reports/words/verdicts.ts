@@ -174,7 +174,7 @@ export function reachOf({ instances, ...blastRadius }: NonNullable<JudgedRun["pl
   ];
   if (blastRadius.meshPods)
     parts.push(`${parts.length > 0 ? "and " : ""}indirectly the whole mesh (${count(blastRadius.meshPods, "pod")})`);
-  return parts.join(", ") || "no machine or pod is hit directly";
+  return parts.join(", ") || "no machine or pod is named as a target";
 }
 
 export function blastInWords(plan: NonNullable<JudgedRun["plan"]>): string {

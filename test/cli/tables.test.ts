@@ -94,7 +94,7 @@ const status: Parameters<typeof statusText>[0] = {
   elsewhere: [{ run, environment: "staging", folder: `/home/sam/runs/${run}`, underWay: true }],
   broken: [
     {
-      what: `run ${run} did not undo fault cut (cuts off peer-1, peer-2 and peer-3)`,
+      what: `run ${run} has not undone fault cut (cuts off peer-1, peer-2 and peer-3)`,
       todo: `firedrill recover ${run} --out runs`,
       since: "2026-11-23T10:21:33Z",
     },

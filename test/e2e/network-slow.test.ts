@@ -66,7 +66,8 @@ describe("network-slow", () => {
       assert.equal(connects(gets ? 10 : 1), gets);
       assert.deepEqual(
         (await one.observe(plan)).map(({ took }) => took),
-        [true],
+        [!gets],
+        "it only takes effect if the platform uses those ports",
       );
       await one.undo(plan);
       assert.ok(isAsBefore());

@@ -172,7 +172,7 @@ describe("an etcd of three plain processes", function () {
       assert.match((await expect(0, "history")).stdout, /etcd-leader-paused +my-etcd +\? inconclusive/);
       assert.match(
         (await expect(6, "status")).stdout,
-        /^last verdicts {2}\? etcd-leader-paused: died before its end, .*[^]*^active faults {2}run \S+ did not undo fault pause /m,
+        /^last verdicts {2}\? etcd-leader-paused: died before its end, .*[^]*^active faults {2}run \S+ has not undone fault pause /m,
       );
       expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
       await expect(0, "recover");

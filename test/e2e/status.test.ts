@@ -34,7 +34,7 @@ describe("firedrill status and gameday schedule", () => {
     const { stdout } = await answers(6, "status", "--out", at("runs"));
     assert.match(
       stdout,
-      /^active faults {2}run 20260702T080000Z-drill-aaaa did not undo fault f \(suspend Launch\), since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m,
+      /^active faults {2}run 20260702T080000Z-drill-aaaa has not undone fault f \(suspend Launch\), since \S+Z; undo it with: firedrill recover 20260702T080000Z-drill-aaaa --out \S+runs$/m,
     );
   });
 

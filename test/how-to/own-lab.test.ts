@@ -19,6 +19,8 @@ describe("the how-tos that start a lab of their own", function () {
         // The number of outages varies, and the wording with it.
         "HELD 46 of 2021 requests failed": "HELD …",
         "the longest of 2 outages lasted 2.2 s; during that outage, about a third of the requests failed": "…",
+        // The service may need one more step to catch up.
+        "to decide and": "to decide…",
       },
     });
   });

@@ -84,7 +84,7 @@ describe("traffic-surge on real kubelets", function () {
     assert.match(verdictText(report.verdict), /Recovery: the autoscaler scaled checkout from 1 to [34] pods/);
     assert.match(
       verdictText(report.verdict),
-      /it took .* for the metric to rise, .* for the autoscaler to decide and .* for the new pods to become ready/,
+      /it took .* for the metric to rise, .* for the autoscaler to decide.* for the new pods to become ready/,
     );
     assertSteps(report, witness, rise);
   });
@@ -105,7 +105,7 @@ describe("traffic-surge on real kubelets", function () {
     );
     assert.match(
       verdictText(report.verdict),
-      /it took .* for the metric to rise, .* to decide, .* for a node to have room and .* to become ready/,
+      /it took .* for the metric to rise, .* to decide, .* for a node to have room.* to become ready/,
     );
     assert.equal(report.scaling![0]!.stoppedBy, undefined);
     assertSteps(report, witness, rise);

@@ -45,7 +45,8 @@ export function nextField(run: RunFacts, { next = [], slo }: Result): string[] {
 function whatToCheck(run: RunFacts): Maybe {
   if (run.run.outcome !== null && isSeenDown(run)) return "check the platform now, as it may still need repair";
   // Older rules did not wait for targets.
-  const isUnconfirmed = run.run.rules >= 3 ? whyNotRecovered(run) : run.run.outcome === null || missingAtEnd(run)[0];
+  const isUnknown = run.run.outcome === null || run.verdict.doubts.some(({ code }) => code === "return-unknown");
+  const isUnconfirmed = run.run.rules >= 3 ? whyNotRecovered(run) : isUnknown || missingAtEnd(run)[0];
   return Boolean(isUnconfirmed) && "check that the platform has recovered";
 }
 

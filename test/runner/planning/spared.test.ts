@@ -48,7 +48,7 @@ describe("what a zone drill spares", () => {
   it("is nothing, or else the zone isn't called lost", async () => {
     assert.deepEqual(zonesInWords((await planned([power])).plan), [`whole zones hit: ${zone}`]);
     const { plan } = await planned([power], withInterfaces({ description: "EFS mount target" }));
-    assert.deepEqual(zonesInWords(plan), [`these are all the machines of their role in ${zone}`]);
+    assert.deepEqual(zonesInWords(plan), [`every machine of their role in ${zone} is hit`]);
   });
 
   it("is whatever has an interface in use there", async () => {
@@ -107,7 +107,7 @@ describe("what a zone drill spares", () => {
     const ec2 = { ...(await aws.world().ec2()), networkInterfaces: denied };
     const { plan } = await planned([power], aws, { ec2: async () => ec2 });
     assert.match(sparedByZone(plan).join(), /ec2:DescribeNetworkInterfaces is not allowed/);
-    assert.deepEqual(zonesInWords(plan), [`these are all the machines of their role in ${zone}`]);
+    assert.deepEqual(zonesInWords(plan), [`every machine of their role in ${zone} is hit`]);
   });
 
   it("is listed for any fault on all of a role in a zone, and not for a single pick", async () => {
