@@ -48,8 +48,7 @@ export function settingsOf(engine: Field, source: Field): Settings {
     },
     number: (name, value) => settings.variable(name).number() ?? settings.chartDefault(name, value),
     close() {
-      if (assumed.length > 0)
-        source.assume(`${assumed.join(", ")}, as in the default ChaosExperiment of Litmus 3`);
+      if (assumed.length > 0) source.assume(`${assumed.join(", ")}, as in the default ChaosExperiment of Litmus 3`);
       for (const [name, entry] of entries) {
         if (asked.has(name) || (isEmpty(entry.at("value").value) && isEmpty(entry.at("valueFrom").value))) continue;
         if (setupVariables.has(name)) entry.ignore(`${name}: ${ownSetup}`);

@@ -275,7 +275,7 @@ describe("a game day", () => {
       [judged.drills[0]!.state, judged.drills[0]!.skippedFor, judged.exitCode],
       ["skipped", "refused", 4],
     );
-    assert.match(judged.drills[0]!.why, /it is 1-def now/);
+    assert.match(judged.drills[0]!.why, /the plan is now 1-def/);
   });
 
   it("ends when firedrill stop ends a drill", async () => {
