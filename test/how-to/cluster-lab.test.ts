@@ -48,7 +48,9 @@ describe("the how-tos for Kubernetes, in a lab", function () {
         "node-2": "…",
         "replicas is 1": "replicas is 1 …",
         "replication first.": "replication first. …",
-        "lost  down with": "lost … down with",
+        // The lab has so many columns that their titles are wrapped.
+        "service        works  one machine lost  eu-west-1a lost  eu-west-1b lost":
+          "one machine … service works lost …",
         "down ~6 min       fine             down ~6 min": "down",
         "any 2 of its 3 etcd machines": "…",
       },
