@@ -1,6 +1,6 @@
 import { hash, randomUUID } from "node:crypto";
 import type { Stats } from "node:fs";
-import { chmod, chown, mkdir, readdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { chmod, chown, mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { privateFile, privateFolder, type Clock } from "../core/index.ts";
 import { NoSuchStore, type SharedStore, type StoredObject } from "./store.ts";
@@ -51,7 +51,7 @@ export function folderStore(root: string, clock: Clock): SharedStore {
 }
 
 async function read(path: string): Promise<StoredObject | undefined> {
-  const body = await unless(["ENOENT"], readFile(path));
+  const body = await unless(["ENOENT"], readWhole(path));
   return body && { body, version: hash("sha256", body) };
 }
 
@@ -73,4 +73,10 @@ async function ensureFolder(path: string, access: Stats): Promise<void> {
 async function share(path: string, { uid, gid, mode }: Stats, bits: number): Promise<void> {
   await unless(["EPERM", "EINVAL", "ENOTSUP"], chown(path, process.getuid?.() === 0 ? uid : -1, gid));
   await unless(["EPERM", "ENOTSUP"], chmod(path, mode & bits));
+}
+
+/** Node doesn't list a pending `readFile` among its active resources, so `exitNow` would wait for one that hangs. */
+async function readWhole(path: string): Promise<Buffer> {
+  const file = await open(path);
+  return file.readFile().finally(() => file.close());
 }
