@@ -78,6 +78,8 @@ export function slownessInWords({ probe, bad, longest }: Harm): string | undefin
   return `${bad > 0 ? `other answers were slow ${lasted}` : `answers were slow ${lasted}, but none failed`}: the median rose from ${roughTime(worst.usualMs)} to ${roughTime(worst.peakMs)}`;
 }
 
+const routeOf = (stream: string): string => parseStreamName(stream).path.join("/");
+
 /** Who had the longest outage, if others were served meanwhile. */
 export function affectedInWords({ probe, longest, subject, failed }: Harm, run: RunFacts): string | undefined {
   const { observers } = run;
@@ -88,16 +90,15 @@ export function affectedInWords({ probe, longest, subject, failed }: Harm, run: 
   if (byKey) return `only ${fractionInWords(share)} of the keys were affected`;
   // Others may have been affected for a part of that time.
   if (clients) return `that outage mainly affected ${listedInProse(clients)}`;
-  const harmed = probe.streams.flatMap(({ name, bad, badBefore = 0 }) =>
-    bad > badBefore ? parseStreamName(name).path.join("/") : [],
-  );
-  const worst = mostHarmedStreams(probe).map((name) => parseStreamName(name).path.join("/"));
-  if (!observers && worst.length > 0 && worst.length < harmed.length && !harmed.includes(""))
-    return `most of the failed checks went through ${listedInProse(worst)}`;
-  if (!observers && harmed.length > 0 && !harmed.includes(""))
+  const harmed = probe.streams.flatMap(({ name, bad, badBefore = 0 }) => (bad > badBefore ? routeOf(name) : []));
+  if (!observers && harmed.length > 0 && !harmed.includes("")) {
+    const worst = mostHarmedStreams(probe).map(routeOf);
+    if (worst.length > 0 && worst.length < harmed.length)
+      return `most of the failed checks went through ${listedInProse(worst)}`;
     return harmed.length < probe.streams.length
       ? `only the checks through ${listedInProse(harmed)} failed`
       : `checks failed through ${harmed.length > 1 ? "each of " : ""}${listedInProse(harmed)}`;
+  }
   const seenBy = new Set(
     observers?.outages.flatMap((one) => (one.probe === probe.name && one.length.min > 0 ? one.by : [])),
   );
