@@ -1,5 +1,5 @@
 import { hash, randomUUID } from "node:crypto";
-import type { Stats } from "node:fs";
+import { constants, type Stats } from "node:fs";
 import { chmod, chown, mkdir, open, readdir, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { privateFile, privateFolder, type Clock } from "../core/index.ts";
@@ -77,6 +77,6 @@ async function share(path: string, { uid, gid, mode }: Stats, bits: number): Pro
 
 /** Node doesn't list a pending `readFile` among its active resources, so `exitNow` would wait for one that hangs. */
 async function readWhole(path: string): Promise<Buffer> {
-  const file = await open(path);
+  const file = await open(path, constants.O_RDONLY);
   return file.readFile().finally(() => file.close());
 }
