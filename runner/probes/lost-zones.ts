@@ -18,7 +18,13 @@ export function withSpared({ good, unknown, spared = 0 }: Count): Count {
  * @param all how many there should be, if `wanted` is only a threshold
  */
 export function shortfallOf(count: Count, wanted: number, what: string, all = wanted): string {
-  return countText(withSpared(count).good, wanted, whereServing(count, what), all);
+  return mostServing(count, (most) => countText(most, wanted, whereServing(count, what), all));
+}
+
+/** States how many serve. Those whose state is unknown may serve too, so the number is then an upper limit. */
+export function mostServing(count: Count, inWords: (most: number) => string): string {
+  const { good, unknown } = withSpared(count);
+  return `${unknown > 0 ? "at most " : ""}${inWords(good + unknown)}`;
 }
 
 /** Adds `outside the lost zone` to `what`, if all that is left is in that zone. */

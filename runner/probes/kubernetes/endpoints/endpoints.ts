@@ -13,7 +13,7 @@ import {
   unrelatedServices,
 } from "../../../kinds/index.ts";
 import { namesOf, worstOf } from "../../counts.ts";
-import { whereServing, withSpared } from "../../lost-zones.ts";
+import { mostServing, whereServing } from "../../lost-zones.ts";
 import { answerOf, countOf, Standings, type Standing } from "../watching/standing.ts";
 import { podsIfAllowed, requireKubernetes, watchedStream } from "../watching/watches.ts";
 import { selectedPods } from "../../affected-by.ts";
@@ -175,7 +175,10 @@ function judged(all: readonly Standing[], atLeast: number, whyUnknown: string): 
   const answer = answerOf(counted, atLeast, "ready", whyUnknown);
   // A Service doesn't say how many addresses it should have, so there is only the threshold to compare with.
   if (answer.value === "bad")
-    return { ...answer, why: `${withSpared(counted).good} ${whereServing(counted, "ready")} (${atLeast} needed)` };
+    return {
+      ...answer,
+      why: mostServing(counted, (most) => `${most} ${whereServing(counted, "ready")} (${atLeast} needed)`),
+    };
   if (all.includes("late")) return { value: "unknown", why: "firedrill's health checks of a ready endpoint timed out" };
   return answer.value === "good" && all.includes("suspect") ? { value: "unknown", why: whyUnknown } : answer;
 }

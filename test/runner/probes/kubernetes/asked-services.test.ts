@@ -217,6 +217,14 @@ for (const name of ["workload-available", "pods-ready"]) {
 describe("nodes-ready, with node leases", () => {
   walks(() => openOnCluster(nodesReady, {}, allAnswer()), {
     "is unknown for a late node": [pass(20), "good", pass(20, [1, 2]), "unknown", pass(1), "good"],
+    "does not say that the other nodes are down when a cut-off node stops all leases from being renewed": [
+      pass(20),
+      freeze(podTarget("node-3", { kind: "node", survives: true, silenced: true })),
+      pass(20, []),
+      "at most 2 of 3 ready",
+      pass(1, [1, 2]),
+      "2 of 3 ready",
+    ],
     "counts a cut-off node once it renews its lease again": [
       pass(1),
       freeze(podTarget("node-3", { kind: "node", survives: true, silenced: true })),
