@@ -64,7 +64,7 @@ describe("a gate in the lab", function () {
     );
     assert.match(
       stdout,
-      /✓ held {2}leader 1\/2\b.*1 of 4\n(?:.*\n)*?✓ held {2}follower 1\/2\b.*\n(?:.*\n)*?✓ held {2}leader 2\/2\b.*\n(?:.*\n)*?✓ held {2}follower 2\/2\b/,
+      /✓ held {2}leader 1\/2\b.*1 of 4 {2}.*\n(?:.*\n)*?✓ held {2}follower 1\/2\b.*\n(?:.*\n)*?✓ held {2}leader 2\/2\b.*\n(?:.*\n)*?✓ held {2}follower 2\/2\b/,
     );
     assert.match(stdout, /✓ All 4 runs held \(exit 0\)/);
     assert.equal(
