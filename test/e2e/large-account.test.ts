@@ -56,6 +56,7 @@ describe("a large AWS account", () => {
         healthChecker,
         services: { check: async () => [] },
         lookups: { check: async () => [] },
+        leases: { check: () => [] },
         planned: inventory,
         targets: [],
         killed: new Set(),
