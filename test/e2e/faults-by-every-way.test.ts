@@ -37,6 +37,7 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
     let folder: string;
     let machines: TwoMachines;
     let shops: Shops;
+    let sshdPid: number;
     const before = new Map<number, ShopAnswer>();
     beforeEach(async () => {
       folder = tempFolder();
@@ -50,14 +51,18 @@ if (process.getuid?.() === 0 && existsSync("/usr/sbin/sshd")) {
           `mount -t tmpfs -o size=8m small ${smallDisk} && mount -t tmpfs none /sys/fs/cgroup\n${letsIn("root", "/")}`,
         ),
       );
-      machines.start("here", ...sshServer(folder), "-D");
+      sshdPid = machines.start("here", ...sshServer(folder), "-D").pid!;
       shops = await openShops(machines, [...new Set(rows.map(({ port }) => port))]);
       for (const { port } of rows) {
         await eventually("the shop to start", () => typeof shops(port) === "object", patiently);
         before.set(port, shops(port) as ShopAnswer);
       }
     });
-    afterEach(() => machines.end());
+    afterEach(async () => {
+      // The test cuts the network, so sshd never learns that the harness's connection has closed.
+      for (const { pid } of familyOf(sshdPid)) kill(pid);
+      await machines.end();
+    });
 
     const hit = (): string[] =>
       rows.flatMap(({ kind, port, isHit }) => (isHit(shops(port), before.get(port)!) ? [kind] : []));
