@@ -159,8 +159,10 @@ describe("the client's settings, against Prometheus", () => {
 describe("the resolvers' settings, against CoreDNS", () => {
   async function startCoreDns() {
     const [port, metrics] = await freePorts(2);
+    const answer = 'template IN A {\n answer "{{ .Name }} 600 IN A 127.0.0.1"\n }';
     const zones = {
-      sound: 'template IN A {\n answer "{{ .Name }} 600 IN A 127.0.0.1"\n }',
+      ready: answer,
+      sound: answer,
       failing: "template IN A {\n rcode SERVFAIL\n }",
       silent: "erratic {\n drop 1\n }",
       slow: "erratic {\n delay 1 8s\n }",
@@ -170,9 +172,12 @@ describe("the resolvers' settings, against CoreDNS", () => {
     );
     const program = join(root, "test/programs/coredns/bin/coredns");
     await serve(port!, [program, "-conf", put(tempFolder(), "Corefile", config.join(""))]);
+    const server = `127.0.0.1:${port}`;
+    // It accepts TCP connections before it listens on UDP.
+    await eventually("CoreDNS", async () => (await check("dns", { server, name: "ready.test" })) === "good");
     setVariable("RES_OPTIONS", "attempts:5 timeout:1");
     return {
-      server: `127.0.0.1:${port}`,
+      server,
       async received(zone: keyof typeof zones): Promise<number> {
         const text = await (await fetch(`http://127.0.0.1:${metrics}/metrics`)).text();
         return Number(new RegExp(`^coredns_dns_requests_total.*zone="${zone}.* (\\d+)$`, "m").exec(text)?.[1]);
