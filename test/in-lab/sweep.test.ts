@@ -43,6 +43,17 @@ describe("recover --sweep, in the lab", () => {
   };
   const sweep = (exit: number, ...more: string[]) =>
     expectExit(exit, "recover", "--sweep", "--lab", lab, "--out", runs.path, ...more);
+  /** The lab, like AWS, reports new tags late. */
+  const tagsAppear = (fault: string) =>
+    eventually(
+      `the tags of fault ${fault}`,
+      async () => {
+        const { stdout } = await startFiredrill(["recover", "--sweep", "--dry-run", "--lab", lab, "--out", runs.path])
+          .ended;
+        return stdout.includes(`fault ${fault} `);
+      },
+      60_000,
+    );
   const nothingLeft = async (): Promise<void> => {
     const here = await accountOf(lab);
     const { stdout, stderr } = await sweep(0);
@@ -56,6 +67,7 @@ describe("recover --sweep, in the lab", () => {
 
   it("is what a fresh runner is told to do before it may break anything else", async () => {
     await lost([five[1]!], /fault starve: injected/);
+    await tagsAppear("starve");
     const broken = await accountOf(lab);
     const here = ["--lab", lab, "--out", runs.path];
     const answers = await Promise.all([
@@ -95,6 +107,7 @@ describe("recover --sweep, in the lab", () => {
       { lab, runs, drill: writeSmallDrill(runs, { faults: [suspend] }), lastFault: "hold" },
       () => lost([partition], /fault cut: injected/),
     );
+    await tagsAppear("hold");
     const { stdout } = await sweep(0, "--json");
     const lines = stdout
       .trim()
