@@ -49,9 +49,20 @@ function vacuous(cell: Cell): string | undefined {
   return left[failure.leaves] === 0 ? "the platform recovered after all" : undefined;
 }
 
+/** Nothing replaces these machines, and two of etcd's three are a majority. */
+function losesQuorumForGood(cell: Cell): boolean {
+  return (
+    cell.row.shape.platform.fleet?.role === "etcd" && unreplaced(cell) === "machines" && cell.forGood.machines >= 2
+  );
+}
+
 function wrongAfterRecovery(cell: Cell): string | undefined {
   const { run, steps, row, atEnd, forGood } = cell;
   const { value, doubts = [], fields } = run.verdict;
+  if (losesQuorumForGood(cell))
+    return value === "inconclusive" && fields?.recovery?.some((line) => line.includes("etcd has no leader"))
+      ? undefined
+      : "it is not inconclusive for the lost quorum";
   const doubt = doubtByDesign(cell);
   if (doubt === undefined && value !== "held") return "it is not held";
   if (
