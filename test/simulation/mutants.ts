@@ -312,7 +312,7 @@ export const mutants: readonly Mutant[] = [
   },
   {
     name: "a Deployment is restarted while it is paused",
-    seed: 31,
+    seed: 2325,
     file: "runner/faults/kubernetes/workloads/update-strategy.ts",
     code: 'if (type === "Paused")',
     instead: "if (false)",
