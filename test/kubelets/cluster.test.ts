@@ -32,6 +32,9 @@ describe("the cluster with real kubelets", () => {
       }),
     ]);
   });
+  after("remove the pods, which would make later drains be refused", () =>
+    shop.kubectl("delete", "namespace", shop.name),
+  );
   const curl = ["curl", "--silent", "--show-error", "--noproxy", "*"];
 
   it("shows a hostPID pod its own node's processes, and no others", async () => {
