@@ -47,11 +47,7 @@ describe("recover --sweep, in the lab", () => {
   const tagsAppear = (fault: string) =>
     eventually(
       `the tags of fault ${fault}`,
-      async () => {
-        const { stdout } = await startFiredrill(["recover", "--sweep", "--dry-run", "--lab", lab, "--out", runs.path])
-          .ended;
-        return stdout.includes(`fault ${fault} `);
-      },
+      async () => (await sweep(0, "--dry-run")).stdout.includes(`fault ${fault} `),
       60_000,
     );
   const nothingLeft = async (): Promise<void> => {

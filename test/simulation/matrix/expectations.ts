@@ -6,7 +6,10 @@ import type { Shortfall } from "./witness.ts";
 const lacks = ({ pods, machines, managed }: Shortfall): boolean => pods + machines + managed > 0;
 
 /** The doubt that an unrelated probe must leave, however well the platform recovers. */
-export function doubtByDesign({ steps, run, row: { fault, shape } }: Cell): string | undefined {
+export function doubtByDesign(cell: Cell): string | undefined {
+  const { steps, run, row } = cell;
+  const { fault, shape } = row;
+  if (losesQuorumForGood(cell)) return "left-missing";
   // Nothing keeps the controller of an unknown pool from refilling a zone that has no power.
   if (fault.kind === "zone-power-loss" && fault["machines"] !== "stop" && shape.platform.fleet?.keptBy === "pool")
     return "ended-by-others";
@@ -59,10 +62,9 @@ function losesQuorumForGood(cell: Cell): boolean {
 function wrongAfterRecovery(cell: Cell): string | undefined {
   const { run, steps, row, atEnd, forGood } = cell;
   const { value, doubts = [], fields } = run.verdict;
-  if (losesQuorumForGood(cell))
-    return value === "inconclusive" && fields?.recovery?.some((line) => line.includes("etcd has no leader"))
-      ? undefined
-      : "it is not inconclusive for the lost quorum";
+  const isQuorumLost = losesQuorumForGood(cell);
+  if (isQuorumLost && !fields?.recovery?.some((line) => line.includes("etcd has no leader")))
+    return "the verdict hides the lost quorum";
   const doubt = doubtByDesign(cell);
   if (doubt === undefined && value !== "held") return "it is not held";
   if (
@@ -79,7 +81,8 @@ function wrongAfterRecovery(cell: Cell): string | undefined {
     if (!recovery.includes("gone for good") || recovery.includes("everything had")) return "the verdict hides the loss";
   }
   const states = run.targets.map(({ state }) => state);
-  if (states.includes("not-proven")) return "a target is back, but recorded as not proven";
+  if (states.includes("not-proven") !== isQuorumLost)
+    return isQuorumLost ? "no target is recorded as not proven" : "a target is back, but recorded as not proven";
   return states.includes("gone-for-good") === (lacks(forGood) || cell.lostSpare)
     ? undefined
     : "the record is wrong about what is gone for good";
