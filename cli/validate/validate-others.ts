@@ -34,7 +34,7 @@ export const validators = {
   async environment(text: string, file: string): Promise<string> {
     const missing: string[] = [];
     const mayLack = (key: string): boolean => missing.push(key) > 0;
-    const { name } = await parseEnvironment(text, file, { variables: process.env, mask, mayLack });
+    const { name } = await parseEnvironment(text, file, { variables: process.env, mask, mayLack, isStrict: true });
     return `environment ${name}${missing.length === 0 ? "" : ` (not set here: ${missing.join(", ")})`}`;
   },
 };

@@ -9,6 +9,7 @@ import { rememberFile, writtenIn } from "../../scenarios/schema.ts";
 import { asBadFile, branchCopyAround, ExpectedError } from "../core/index.ts";
 import { commandDigest, inOwnFolder, rememberDigest, scriptDigests } from "./command-settings.ts";
 import { keyAt, maskedNames, rememberLiterals, settingsIn } from "./declared.ts";
+import { denyProblems } from "./deny-entries.ts";
 import { eachValue, isSecret, isSecretPlace, lacking, resolveValues, type ValueSources } from "./environment-values.ts";
 import { environmentSchema, type Environment } from "./environment.ts";
 import { moduleDigests } from "./module-files.ts";
@@ -90,6 +91,7 @@ export async function parseEnvironment(
   if (environment && findings.length === 0) {
     refuseSecretNames(environment, sources, report);
     refuseSecretAddresses(environment, report);
+    if (sources.isStrict) for (const { path, message } of denyProblems(environment)) report(path, "value", message);
     if (branchCopyAround(environment.lock?.file ?? "") !== undefined) {
       report(
         ["lock", "file"],

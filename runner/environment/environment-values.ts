@@ -21,6 +21,8 @@ export interface ValueSources {
   readonly mayLack?: ((key: string, why: string) => boolean) | undefined;
   /** For stopping and undoing: plugins are then not read, and need no trust. */
   readonly withoutPlugins?: boolean;
+  /** For `validate`: mistakes that only refuse drills, and leave the file usable for an undo, are errors too. */
+  readonly isStrict?: boolean;
 }
 
 /** Stands in for such a value, and passes every schema of a secret. */

@@ -1,7 +1,7 @@
 import { hash } from "node:crypto";
 import { z } from "zod";
 import { calendarShape } from "../../scenarios/calendar.ts";
-import { limitsSchema, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
+import { limitsSchema } from "../../scenarios/schema.ts";
 import { awsSchema, tagPatterns } from "./aws-settings.ts";
 import { commandsSchema } from "./command-settings.ts";
 import {
@@ -218,7 +218,9 @@ export const environmentSchema = z
       .number()
       .positive()
       .optional()
-      .describe("How long a fault that has an undo may last; a drill that asks for longer is refused")
+      .describe(
+        "How long a fault that has an undo may last; a drill that asks for longer is refused. The default is 60",
+      )
       .register(keys, { is: "plain" }),
     watchdog: z
       .strictObject({
@@ -336,18 +338,6 @@ export function differenceOf(environment: Environment, other: Environment): stri
 /** How many operations per second a drill may send to etcd. */
 export function maxEtcdRate({ etcd }: Pick<Environment, "etcd">): number {
   return etcd?.maxRate ?? 200;
-}
-
-const minuteMs = 60_000;
-
-/** How long a fault with an undo may last: its `for`, or else `recovery.timeout`, capped by `maxFaultMinutes`. */
-export function maxFaultDurationMs(
-  spec: (Pick<FaultSpec, "for" | "minDuration"> & { readonly maxDuration?: number }) | undefined,
-  { recovery }: Pick<Scenario, "recovery">,
-  { maxFaultMinutes }: Pick<Environment, "maxFaultMinutes">,
-): number {
-  const wantedMs = spec?.for ?? Math.max(spec?.minDuration ?? 0, spec?.maxDuration ?? recovery.timeout);
-  return Math.min(wantedMs, maxFaultMinutes === undefined ? Infinity : maxFaultMinutes * minuteMs);
 }
 
 /** Where others can read a run's report; null where the environment names no such place. */

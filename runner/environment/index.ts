@@ -61,7 +61,6 @@ export {
   environmentSchema,
   inCluster,
   maxEtcdRate,
-  maxFaultDurationMs,
   observersNamespace,
   ownNamespace,
   platformIdentity,
@@ -87,3 +86,5 @@ export {
   snapshotOf,
 } from "./recorded-files.ts";
 export { displacedScript, replacedInputs, undoDigest, withRecordedScripts } from "./recorded-scripts.ts";
+export { denyProblems } from "./deny-entries.ts";
+export { maxFaultDurationMs, whyTooLong } from "./fault-minutes.ts";

@@ -18,10 +18,10 @@ const patterns = z.array(pattern).min(1);
 
 const typographicQuote = new RegExp(`[${typographicQuotes}]`);
 
-/** A label with a typographic quote matches nothing, so under `deny` it would protect nothing. */
-function checkLabels(labels: Readonly<Record<string, string | string[]>>, context: z.RefinementCtx): void {
+/** A label with a typographic quote matches nothing, so nothing could ever opt in. */
+function checkLabels(labels: Readonly<Record<string, string>>, context: z.RefinementCtx): void {
   for (const [key, value] of Object.entries(labels)) {
-    const [quote] = typographicQuote.exec(`${key}${String(value)}`) ?? [];
+    const [quote] = typographicQuote.exec(`${key}${value}`) ?? [];
     if (quote !== undefined)
       context.addIssue({
         code: "custom",
@@ -46,7 +46,9 @@ export const targetPolicyShape = {
     })
     .refine(notEmpty, { error: "give tags, labels or both" })
     .optional()
-    .describe("Tags and labels that a target must have, all of them, to be hit; `*` matches any text"),
+    .describe(
+      "Tags and labels that a target must have, all of them, to be hit; `*` matches any text. Without this key, no drill may hit anything",
+    ),
   deny: z
     .strictObject({
       namespaces: patterns
@@ -55,7 +57,6 @@ export const targetPolicyShape = {
         .register(keys, { is: "plain" }),
       tags: denied.optional().describe("Protects instances and groups").register(keys, { is: "plain" }),
       labels: denied
-        .superRefine(checkLabels)
         .optional()
         .describe("Protects pods, workloads, nodes and a plugin's targets")
         .register(keys, { is: "plain" }),

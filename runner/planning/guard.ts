@@ -1,5 +1,4 @@
 import { observersNeed } from "../../scenarios/observers.ts";
-import { formatDuration } from "../../scenarios/duration.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import {
   advice,
@@ -21,7 +20,7 @@ import {
   type Refusal,
   type Target,
 } from "../core/index.ts";
-import type { Environment } from "../environment/index.ts";
+import { denyProblems, whyTooLong, type Environment } from "../environment/index.ts";
 import { machinesIn, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import {
   unlistedMember,
@@ -99,6 +98,7 @@ type Check = (input: GuardInput) => Objection | readonly Objection[] | undefined
 const environmentChecks: readonly Check[] = [
   protectedEnvironment,
   tlsNotVerified,
+  ({ environment }) => denyProblems(environment).map(({ message }) => message),
   otherAccountOrRegion,
   otherCluster,
   otherKubernetes,
@@ -258,19 +258,11 @@ function approvedByNobodyElse(input: GuardInput): string[] {
 
 /** Only faults with an undo have a duration. */
 function lastsTooLong({ scenario, environment, faults }: GuardInput): Objection[] {
-  const { maxFaultMinutes } = environment;
-  if (maxFaultMinutes === undefined) return [];
   return faults.flatMap((fault) => {
-    const { id, undo } = fault;
     const spec = entryOf(fault, scenario.faults);
-    const lasts = spec?.for ?? spec?.minDuration;
-    if (undo === null || lasts === undefined || lasts <= maxFaultMinutes * 60_000) return [];
-    return [
-      faultWould(
-        id,
-        `last ${formatDuration(lasts)}, but environment ${environment.name} allows ${maxFaultMinutes} min (maxFaultMinutes); give the fault a shorter "${spec?.for === undefined ? "minDuration" : "for"}"`,
-      ),
-    ];
+    const key = spec?.for === undefined ? "minDuration" : "for";
+    const why = fault.undo === null ? undefined : whyTooLong(spec?.[key], key, environment);
+    return why === undefined ? [] : [faultWould(fault.id, why)];
   });
 }
 

@@ -1,4 +1,3 @@
-import { formatDuration } from "../../scenarios/duration.ts";
 import { suggest } from "../../scenarios/nearest.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isWall } from "../../scenarios/values.ts";
@@ -18,7 +17,7 @@ import {
   type PlannedFault,
   type Refusal,
 } from "../core/index.ts";
-import { wallsOf, type Environment } from "../environment/index.ts";
+import { wallsOf, whyTooLong, type Environment } from "../environment/index.ts";
 import { actionsFor, needsOf, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
@@ -449,10 +448,7 @@ export function responseRefusals({
   });
 }
 
-function tooLong(id: string, { respond = [] }: Scenario, { name, maxFaultMinutes }: Environment): string[] {
-  const lastsMs = respond.find((one) => one.id === id)?.for;
-  if (maxFaultMinutes === undefined || lastsMs === undefined || lastsMs <= maxFaultMinutes * 60_000) return [];
-  return [
-    `response ${id} would last ${formatDuration(lastsMs)}, but environment ${name} allows ${maxFaultMinutes} min (maxFaultMinutes); give it a shorter "for"`,
-  ];
+function tooLong(id: string, { respond = [] }: Scenario, environment: Environment): string[] {
+  const why = whyTooLong(respond.find((one) => one.id === id)?.for, "for", environment);
+  return why === undefined ? [] : [`response ${id} would ${why}`];
 }

@@ -105,7 +105,7 @@ describe("a label in typographic quotes", () => {
   });
 
   it("is refused if they would be part of it", async () => {
-    for (const policy of ['optIn: { labels: { chaos: "“true”" } }', "deny: { labels: { tier: [“db] } }"])
-      assert.match(await refusal(readEnvironment, withPolicy(policy)), /no label can have “ in it/);
+    const policy = 'optIn: { labels: { chaos: "“true”" } }';
+    assert.match(await refusal(readEnvironment, withPolicy(policy)), /no label can have “ in it/);
   });
 });

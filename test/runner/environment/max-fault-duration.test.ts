@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { maxFaultDurationMs } from "../../../runner/environment/environment.ts";
+import { maxFaultDurationMs, whyTooLong } from "../../../runner/environment/fault-minutes.ts";
 import { runDrill, Service } from "../engine.ts";
 
 describe("a fault with an undo", () => {
@@ -8,6 +8,7 @@ describe("a fault with an undo", () => {
     { name: "its own time", lasts: 5_000, ms: 5_000 },
     { name: "the drill's recovery timeout when it has none", ms: 60_000 },
     { name: "the environment's cap when that is shorter", maxFaultMinutes: 0.5, ms: 30_000 },
+    { name: "an hour when the environment has no cap", lasts: 36_000_000, ms: 3_600_000 },
     { name: "its own time when the cap is longer", lasts: 5_000, maxFaultMinutes: 1, ms: 5_000 },
   ];
   for (const { name, lasts, maxFaultMinutes, ms } of table) {
@@ -18,6 +19,12 @@ describe("a fault with an undo", () => {
       );
     });
   }
+
+  it("is refused if it asks for over an hour, unless the environment allows that", () => {
+    assert.equal(whyTooLong(3_600_000, "for", { name: "staging" }), undefined);
+    assert.match(whyTooLong(36_000_000, "for", { name: "staging" })!, /allows 60 min.* maxFaultMinutes: 600 /);
+    assert.equal(whyTooLong(36_000_000, "for", { name: "staging", maxFaultMinutes: 600 }), undefined);
+  });
 
   for (const [name, environment, endsMs] of [
     ["the recovery timeout", {}, 60_000],
