@@ -23,7 +23,7 @@ export function planJson(
   const probes = withRemedies(prepared.probes ?? []);
   const inWords = (fault: PlannedFault) => ({ ...fault, objections: fault.objections.map(objectionText) });
   const plan = { ...prepared.plan, faults: prepared.plan.faults.map(inWords) };
-  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals: refusals.map(refusalText), warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, probes }, null, 2)}\n`;
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals: refusals.map(refusalText), warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, damage: prepared.damage, probes }, null, 2)}\n`;
 }
 
 export function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings" | "unverified">): string[] {

@@ -44,6 +44,7 @@ export function planText(
     routes = [],
     writes = [],
     logins = [],
+    damage = [],
     asks,
     addresses = [],
     probes = [],
@@ -61,6 +62,7 @@ export function planText(
     | "routes"
     | "writes"
     | "logins"
+    | "damage"
     | "warnings"
     | "unverified"
     | "lagMs"
@@ -103,6 +105,7 @@ export function planText(
     "",
     ...facts({
       "blast radius": [[reachOf(radius), ...zonesInWords(plan), ...etcdDown].join(" · ")],
+      "may destroy": damage,
       "not hit": sparedByZone(plan, 12),
       "left out": (plan.skipped ?? []).map(({ id, why }) => `fault ${id}: ${why}`),
       quorum: quorum && etcdDown.length > 0 ? [quorumLine(quorum, plan)] : [],

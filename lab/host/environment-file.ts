@@ -46,7 +46,6 @@ export function environmentOf(status: Reached, lab: ProcessRef, before?: Written
     etcd: {
       endpoints: members.map((member) => member.clientUrl),
       clusterId: status.clusterId ?? before?.etcd.clusterId ?? null,
-      allowCompaction: true,
       restartedBy: "a loop in the machine's user data",
       maxRate: "1000/s",
       ...(status.etcd.auth ? { username: etcdRoot.name, password: etcdRoot.password } : {}),
@@ -60,6 +59,7 @@ export function environmentOf(status: Reached, lab: ProcessRef, before?: Written
     ...(status.sshConfig === null
       ? {}
       : { reach: { ssh: { config: status.sshConfig } }, ...(status.kubernetes?.specimen ? { walls: wallsPart } : {}) }),
+    allowLoss: ["etcd-history", "etcd-integrity"],
     dns: { server: dnsAddress },
     ...(status.kubernetes ? { traffic: trafficPart, observers: { namespace: "default", node: paths.node } } : {}),
     ...(status.kubernetes?.events ? { events: eventsPart } : {}),

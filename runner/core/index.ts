@@ -186,6 +186,7 @@ export {
   maxLinkNames,
   workOfCommand,
   type BlastRadius,
+  type Damage,
   type Draw,
   type FaultPlan,
   type Link,

@@ -29,6 +29,19 @@ export interface Tolerance {
   readonly setting: { readonly name: string; readonly valueMs: number };
 }
 
+/** Something that no undo and no controller brings back. The environment has to allow it, under `allowLoss`. */
+export interface Damage {
+  /** Its name there: a type, and after a slash what is lost, if a platform has many: `etcd-history`, `volume/vol-0a1b`. */
+  readonly loss: string;
+  /** How it is lost, as a clause: `it compacts etcd, which discards the old revisions of all keys`. */
+  readonly says: string;
+  /**
+   * For damage that is optional: what the kind does without the consent, as a phrase that follows its name. The drill
+   * then runs, and a held verdict repeats this. The kind itself has to ask `allowsLoss`, and leave that part out.
+   */
+  readonly otherwise?: string;
+}
+
 /** What one fault would do now. Plain data: it goes into the journal as it is. */
 export interface FaultPlan {
   readonly targets: readonly Target[];
@@ -98,6 +111,8 @@ export interface FaultPlan {
   readonly hitsZone?: true;
   /** The fault's own reasons why this must not be done, such as a volume that would be deleted with its instance. */
   readonly objections: readonly Objection[];
+  /** What it may destroy for good. The guard refuses it unless the environment allows each loss. */
+  readonly damage?: readonly Damage[];
   /** The guard refuses the fault if it could last longer. It is not part of the approval. */
   readonly tolerance?: Tolerance;
   /** How else its share of the requests may fail on this platform, besides the trait `failsRequests`. */

@@ -49,7 +49,7 @@ export const etcdSchema = z
       .boolean()
       .optional()
       .describe(
-        "Whether drills may compact etcd. That discards the old revisions of all keys, including those of other clients, and can't be undone",
+        "The same as `etcd-history` under `allowLoss`: drills may compact etcd, which discards the old revisions of all keys",
       )
       .register(keys, { is: "plain" }),
     tls: z

@@ -13,6 +13,7 @@ import {
 } from "./connection-settings.ts";
 import { credentialsSchema } from "./credential-settings.ts";
 import { keys, optionalText } from "./keys.ts";
+import { allowLossSchema } from "./loss-settings.ts";
 import { notifySchema, telemetrySchema } from "./notify-settings.ts";
 import { approvalSchema, targetPolicyShape, trafficSchema, wallsSchema } from "./policy-settings.ts";
 import { postgresSchema } from "./postgres-settings.ts";
@@ -53,6 +54,7 @@ export const environmentSchema = z
     windows: calendarShape.windows.register(keys, { is: "plain" }),
     blackouts: calendarShape.blackouts.register(keys, { is: "plain" }),
     ...targetPolicyShape,
+    allowLoss: allowLossSchema,
     aws: awsSchema.optional().describe("How AWS is reached"),
     etcd: etcdSchema.optional().describe("How etcd is reached"),
     events: eventsSchema.optional().describe("How the event log is reached, and what drills may publish there"),

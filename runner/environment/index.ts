@@ -69,6 +69,7 @@ export {
   type Environment,
   type EnvironmentPart,
 } from "./environment.ts";
+export { allowsLoss, etcdHistory, howToAllowLoss } from "./loss-settings.ts";
 export { type GrafanaSettings, type NotifySettings, type Occasion, type TelemetrySettings } from "./notify-settings.ts";
 export { approvalRule, outOfReachSchema, wallProbeName, wallsOf, type WallSide } from "./policy-settings.ts";
 export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";

@@ -5,6 +5,7 @@ import type {
   Answer,
   Clock,
   ClusterWatch,
+  Damage,
   Heartbeats,
   Inventory,
   Moment,
@@ -349,6 +350,8 @@ interface Guarded<P> {
    * @returns undefined if it changes nothing with these settings
    */
   sideEffect?(spec: P, environment: Environment): string | undefined;
+  /** What it may destroy for good on this platform. The guard refuses it unless the environment allows each loss. */
+  damage?(spec: P, inventory: Inventory): readonly Damage[];
   /** For the plan: the data that it writes, if the run takes this long. */
   footprint?(spec: P, environment: Environment, takesMs: number): string | undefined;
   /** Its etcd operations per second, if more than one per check; for the guard. */

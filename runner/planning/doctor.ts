@@ -1,7 +1,9 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
+import { allowsLoss } from "../environment/index.ts";
 import { conditionalFor, type EtcdFaultRight, type Kinds, type EtcdProbeRight } from "../kinds/index.ts";
 import {
+  compactionDamage,
   isLook,
   mayWe,
   noAlarmId,
@@ -313,7 +315,7 @@ export async function lacksAtEtcd(
   // etcd refuses to compact a future revision, so this changes nothing.
   const deniesCompaction =
     isAsked(compacting) &&
-    etcd?.allowCompaction === true &&
+    allowsLoss(world.environment, compactionDamage) &&
     (await isDenied(world, (member) => member.compact(futureRevision, timeoutMs)));
   const login = etcd?.username === undefined ? "set etcd.username and etcd.password" : `grant it to ${etcd.username}`;
   const only = "only to users with the root role: set etcd.username to such a user";

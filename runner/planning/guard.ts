@@ -39,6 +39,7 @@ import { hitsItself } from "./own-place.ts";
 import { howToGetApproved, isWithin, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { groupSums, missingTargets, passesShare, takenFromZones } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
+import { damageByFaults, damageRefusals, type DamageBy } from "./damage.ts";
 import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
 import { passedLimits, tooManyExternal, tooManyPodsOfWorkload } from "./limits.ts";
 import { tooManyTasksOfService } from "./managed-guard.ts";
@@ -86,6 +87,8 @@ export interface GuardInput {
   readonly probeChanges?: readonly string[];
   /** Which of its probes log in; likewise. */
   readonly probeLogins?: readonly string[];
+  /** What its probes and responses may destroy for good; checked only before the run. */
+  readonly otherDamage?: readonly DamageBy[];
   /** Where the harness itself runs, if it is a pod. */
   readonly ownPlace?: OwnPlace | undefined;
   readonly ownHost?: OwnHost | undefined;
@@ -147,6 +150,7 @@ export function guardRefusals(input: GuardInput): Refusal[] {
     ...asRefusals("environment", failures(environmentChecks)),
     ...input.faults.flatMap(({ id, objections }) => asRefusals("objection", objections, { kind: "fault", id })),
     ...asRefusals("target", distinctObjections(ofTargets)),
+    ...damageRefusals([...damageByFaults(input.faults), ...(input.otherDamage ?? [])], input.environment),
     ...asRefusals("probe", failures([trafficNotAllowed, etcdAskedTooOften])),
   ];
 }

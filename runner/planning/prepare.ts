@@ -35,6 +35,7 @@ import { fingerprint, isSameFault, whyNotApproved, type GivenApproval } from "./
 import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
 import { claimRefusals } from "./claims.ts";
+import { damageByFaults, damageByProbes, damageCaveats, damageInWords } from "./damage.ts";
 import { coarseWarnings } from "./decidable.ts";
 import { replacementWarnings, unreadableHealthChecks } from "./group-protection.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
@@ -85,6 +86,8 @@ export interface Prepared extends Unmeasured {
   readonly routes?: readonly string[];
   /** The data that its probes write: one line each. */
   readonly writes?: readonly string[];
+  /** What it may destroy for good: one line each. */
+  readonly damage?: readonly string[];
   /** What it does with the environment's logins: one line each. */
   readonly logins?: readonly string[];
   /** Where its observers will run, and what they will send: one line each. */
@@ -205,6 +208,11 @@ export async function prepare(input: {
     responses: plan.responses ?? [],
     inventory,
   });
+  const otherDamage = [
+    ...damageByFaults(plan.responses ?? [], "response"),
+    ...damageByProbes(scenario, kinds, inventory),
+  ];
+  const allDamage = [...damageByFaults(plan.faults), ...otherDamage];
   const refusals = [
     ...resolved.refusals,
     ...(await currentRefusals(
@@ -225,6 +233,7 @@ export async function prepare(input: {
         traffic: input.described ? demands : await forAllAddresses(demands, world),
         probeChanges: changesByProbes(scenario, kinds, world.environment),
         probeLogins: loginsByProbes(scenario, kinds, world.environment),
+        otherDamage,
         asksEtcd: etcdDemandsOf(scenario, kinds, plan),
         ownPlace: world.ownPlace,
         ownHost: world.ownHost,
@@ -244,6 +253,7 @@ export async function prepare(input: {
   const lookups = await preflightLookups(allowed, inventory, input);
   refusals.push(...asRefusals("other", lookups.refusals));
   caveats.push(...plan.faults.flatMap((fault) => fault.caveats ?? []));
+  caveats.push(...damageCaveats(allDamage, world.environment));
   caveats.push(...otherWorkloadCaveats(scenario, plan, inventory));
   caveats.push(...lookups.caveats, ...(await brokerCaveats(allowed, inventory, { ...input, scenario })));
   const warnings = [
@@ -269,9 +279,11 @@ export async function prepare(input: {
   const failovers = requiredFailovers(scenario, plan, inventory, { kinds, environment: world.environment });
   const untried = untriedOf(plan, kinds, lacks);
   const logins = loginsInWords(scenario, kinds, world.environment);
+  const damage = damageInWords(allDamage, world.environment);
   return {
     scenario,
     written,
+    ...(damage.length > 0 && { damage }),
     ...(logins.length > 0 && { logins }),
     ...(routes.length > 0 && { routes }),
     ...footprints(scenario, kinds, world.environment, span.takesMs),

@@ -64,7 +64,7 @@ else
         timeoutMs: 2_000,
         clock,
         rng: seeded(1),
-        mix: (input) => new KubernetesMix(input, mostKeptBytes),
+        mix: (input) => new KubernetesMix(input, mostKeptBytes, true),
         begin: async () => (record) => records.push(record),
         onOperation() {},
       });

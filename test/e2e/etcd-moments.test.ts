@@ -53,7 +53,10 @@ limits: { instances: 3, etcdMembersDown: 1 }
     put(
       cwd,
       "environments/compacting.yaml",
-      file.replace(/^etcd:.*\n/m, "$&  allowCompaction: true\n  maxRate: 1000/s\n  restartedBy: the test\n"),
+      file.replace(
+        /^etcd:.*\n/m,
+        "allowLoss: [etcd-history, etcd-integrity]\n$&  maxRate: 1000/s\n  restartedBy: the test\n",
+      ),
     );
   });
   after(async () => {
@@ -63,7 +66,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
 
   it("refuses to compact unless the environment allows it, and to keep a killed member away", async () => {
     const plan = (fault: string) => expect(3, "plan", drill(fault), "--env", "environments/default.yaml");
-    assert.match(await plan(`${kill}, during: etcd-compaction`), /set etcd\.allowCompaction: true/);
+    assert.match(await plan(`${kill}, during: etcd-compaction`), /allowLoss: \[etcd-history, etcd-integrity\]/);
     assert.match(await plan(`${kill}, until: etcd-snapshot`), /until only works with a fault that stays in force/);
   });
 
@@ -96,7 +99,7 @@ limits: { instances: 3, etcdMembersDown: 1 }
   // It comes last, as it may leave the members with different data.
   it("runs etcd-robustness on hosts if the environment allows compaction, and names what Debian's etcd gets wrong @nightly", async () => {
     const refusal = await expect(3, "plan", "etcd-robustness", "--env", "environments/default.yaml");
-    assert.match(refusal, /set etcd\.allowCompaction: true/);
+    assert.match(refusal, /allowLoss: \[etcd-history, etcd-integrity\]/);
     const env = "environments/compacting.yaml";
     const output = await expect(1, "run", "etcd-robustness", "--env", env, "--set", "duration=30s", "--yes");
     assert.match(output, /Cause:? etcd's watches had .*premature progress notifications/);

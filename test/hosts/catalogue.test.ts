@@ -109,7 +109,7 @@ describe("the catalogue on three etcd hosts reached by ssh", () => {
       await hosts.sh(name, "echo ETCD_SNAPSHOT_COUNT=100 >> /var/config/etcd.env; systemctl restart etcd");
     await hosts.until("laptop", `${etcdctl} endpoint health`);
     const user = newUser(hosts);
-    const allowed = "$&  allowCompaction: true\n  maxRate: 1000/s\n";
+    const allowed = "allowLoss: [etcd-history, etcd-integrity]\n$&  maxRate: 1000/s\n";
     put(user.home, environmentFile, textAt(user.home, environmentFile).replace(/^etcd:.*\n/m, allowed));
 
     const { stdout } = await user.expectExit(1, "run", "etcd-robustness", ...set("duration=10s", "rate=50/s"), "--yes");

@@ -66,6 +66,7 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
   if (objections.length === 0 && !kind.isKnownInactive && !kind.isSelfVerifying)
     objections.push(...(await objectionsIfActive(kind, work, context)));
 
+  const damage = said.flatMap((one) => one.damage ?? []);
   const { hasUndo, unobservable } = configuredFor(kind, work, steps[0], context);
   const released = releasedLayoutOf(kind);
   const approved = released ? released.settings?.(settings, states as Settings[]) : settings;
@@ -93,6 +94,7 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
     says: described ?? describe(kind, work),
     undo,
     objections,
+    ...(damage.length > 0 && { damage }),
     before,
     ...(approved && { settings: approved }),
   };

@@ -48,7 +48,7 @@ export interface EtcdMemberClient {
   /** Rewrites its database file. The member serves nothing meanwhile, and goes on if the caller gives up. */
   defragment(timeoutMs: number): Promise<void>;
   /**
-   * Discards the history of all keys before this revision, on every member. Callers must check `etcd.allowCompaction`.
+   * Discards the history of all keys before this revision, on every member. Callers must declare `compactionDamage`.
    *
    * @param physical whether the answer waits until this member has removed the old revisions from its database
    * @returns the revision in the answer's header

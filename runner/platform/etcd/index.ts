@@ -11,16 +11,16 @@ export {
   usesPorts,
 } from "./addresses.ts";
 export type { EtcdFleet, EtcdHash, EtcdListed, EtcdMemberClient } from "./client.ts";
+export { compactionDamage, corruptionDamage } from "./damage.ts";
 export type { Compare, EtcdSelf, Kv, Relation, Row, Step, StepAnswer, Target, WatchEvent } from "./data.ts";
 export { defaultQuotaBytes, revisionOf } from "./data.ts";
 export { askMembership, discoverEtcd, etcdRefusals, isEndpointOf, unlistedMember } from "./discovery.ts";
 export { EtcdFailure, noRoute } from "./failure.ts";
-export { releaseWarnings } from "./known-bugs.ts";
+export { releaseWarnings, type EtcdReleases, type Trigger as BugTrigger } from "./known-bugs.ts";
 export {
   alarmsOf,
   alarmTexts,
   anyMember,
-  compactionRefusal,
   inPod,
   isAmong,
   isOwnAlarm,

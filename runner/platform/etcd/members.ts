@@ -168,8 +168,3 @@ export async function oneMember<T>({ members }: Pick<EtcdFleet, "members">, ask:
   }
   throw failure;
 }
-
-/** @param who what would compact it, such as `probe history` */
-export function compactionRefusal(who: string, environment: string): string {
-  return `${who} would compact etcd, which discards the old revisions of all keys, but environment ${environment} does not allow that; set etcd.allowCompaction: true`;
-}

@@ -1,11 +1,11 @@
 /** The work of an etcd member that a kill can be timed to, and the evidence that it was running when the member died. */
 import { quoted } from "../../../../scenarios/shell.ts";
-import { count, messageOf, type Clock } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
+import { count, messageOf, type Clock, type Damage } from "../../../core/index.ts";
 import type { EtcdFaultRight } from "../../../kinds/index.ts";
 import {
-  compactionRefusal,
+  compactionDamage,
   EtcdFailure,
+  type BugTrigger,
   type Compare,
   type EtcdMemberClient,
   type EtcdSelf,
@@ -59,8 +59,10 @@ export interface EtcdWork {
   /** `a defragmentation` */
   readonly name: string;
   readonly rights: readonly EtcdFaultRight[];
-  /** Why the environment doesn't allow it. */
-  objection?(environment: Environment): string | undefined;
+  /** What the work itself destroys. */
+  readonly damage?: Damage;
+  /** Some releases corrupt their data when they are killed during it. */
+  readonly setsOff?: BugTrigger;
   readonly trigger?: Trigger;
   prepare(context: WorkContext): Promise<ReadyWork>;
 }
@@ -85,6 +87,7 @@ const copyLibrary = `is_copying() {
 const defragmentation: EtcdWork = {
   name: "a defragmentation",
   rights: ["defragment"],
+  setsOff: "kill-in-defragmentation",
   trigger: {
     finds: `folder=$(for pid in $(pids); do ls -l "/proc/$pid/fd" 2>/dev/null | sed -n "s|.* -> \\(/.*/snap\\)/db$|/proc/$pid/root\\1|p"; done | head -n 1)
 if [ -z "$folder" ]; then echo 'refused: cannot find the database file of etcd, so a kill cannot be timed to its defragmentation'
@@ -130,7 +133,8 @@ const putsPerTxn = 125;
 const compaction: EtcdWork = {
   name: "a compaction",
   rights: ["keys", "compact"],
-  objection: ({ name, etcd }) => (etcd?.allowCompaction ? undefined : compactionRefusal("it", name)),
+  damage: compactionDamage,
+  setsOff: "kill-in-compaction",
 
   // A compaction leaves no trace on the machine, and a small one is over before a kill can arrive. So it is given enough
   // old revisions to last for several round trips.

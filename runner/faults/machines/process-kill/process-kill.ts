@@ -1,8 +1,7 @@
 import { z } from "zod";
-import type { Target } from "../../../core/index.ts";
-import type { Environment } from "../../../environment/index.ts";
+import type { Damage, Inventory, Target } from "../../../core/index.ts";
 import { defineFault, machineSelects, type FaultState, type InjectContext } from "../../../kinds/index.ts";
-import { MachineUnreachable } from "../../../platform/index.ts";
+import { corruptionDamage, MachineUnreachable } from "../../../platform/index.ts";
 import { changeKey } from "../changes/change.ts";
 import { choosePlaces, placeNames, portsByTarget, refusalsOf } from "../selection/targets.ts";
 import {
@@ -50,7 +49,7 @@ export default defineFault({
       .enum(["etcd-defrag", "etcd-compaction", "etcd-transactions"])
       .optional()
       .describe(
-        "Starts this work on the etcd member, and kills the member at a random moment during the work. The run's seed decides the moment. If etcd has authentication enabled, `etcd-defrag` needs the etcd role `root`. `etcd-compaction` needs `etcd.allowCompaction`",
+        "Starts this work on the etcd member, and kills the member at a random moment during the work. The run's seed decides the moment. If etcd has authentication enabled, `etcd-defrag` needs the etcd role `root`. `etcd-compaction` needs `etcd-history` under `allowLoss` in the environment. On a release that such a kill is known to corrupt, it needs `etcd-integrity` there",
       ),
   }),
   selects: machineSelects,
@@ -77,7 +76,8 @@ export default defineFault({
       targets: targets.map((target) => ({ ...target, silenced: true })),
       says: `kill ${placeNames(chosen)}${work ? ` during ${work.name} that firedrill starts` : ""} (SIGKILL, not undone: ${restarters.length > 0 ? `${restarters.join(", ")} restarts` : "nothing was found that restarts"} ${targets.length === 1 ? "it" : "them"})`,
       ports: portsByTarget(places),
-      objections: [...refusalsOf(places), ...(work ? objectionsTo(work, targets, context.world.environment) : [])],
+      objections: [...refusalsOf(places), ...(work ? objectionsTo(work, targets) : [])],
+      ...(work && { damage: damageOf(work, context.inventory) }),
       ...(work && { moment: { key: "during", says: `during ${work.name}` }, waitsMs: preparesWithinMs }),
     });
     return {
@@ -127,12 +127,13 @@ export default defineFault({
   checkRecovery: (_settings, context) => notRunning(placesOf(context), context),
 });
 
-function objectionsTo(work: EtcdWork, targets: readonly Target[], environment: Environment): string[] {
+function objectionsTo(work: EtcdWork, targets: readonly Target[]): string[] {
   const others = targets.filter(({ etcdMember }) => etcdMember === undefined);
-  return [
-    ...others.map(({ name }) => `${name} is not an etcd member, so it cannot be killed during ${work.name}`),
-    ...[work.objection?.(environment)].filter((why) => why !== undefined),
-  ];
+  return others.map(({ name }) => `${name} is not an etcd member, so it cannot be killed during ${work.name}`);
+}
+
+function damageOf({ name, damage, setsOff }: EtcdWork, { etcd }: Inventory): Damage[] {
+  return [...(damage ? [damage] : []), ...(setsOff ? corruptionDamage(`a kill during ${name}`, setsOff, etcd) : [])];
 }
 
 /** The places of the targets that were not spared. */

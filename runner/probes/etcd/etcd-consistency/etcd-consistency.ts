@@ -9,7 +9,6 @@ import {
   type OperationRecord,
 } from "../../../consistency/index.ts";
 import {
-  exitCodes,
   ExpectedError,
   hasCode,
   messageOf,
@@ -17,11 +16,20 @@ import {
   seedFor,
   type Answer,
   type Clock,
+  type Damage,
   type Mask,
 } from "../../../core/index.ts";
+import { allowsLoss } from "../../../environment/index.ts";
 import type { JournalSink } from "../../../journal/index.ts";
 import { defineProbe, type ProbeContext } from "../../../kinds/index.ts";
-import { anyMember, compactionRefusal, type EtcdFleet, type World } from "../../../platform/index.ts";
+import {
+  anyMember,
+  compactionDamage,
+  corruptionDamage,
+  type EtcdFleet,
+  type EtcdReleases,
+  type World,
+} from "../../../platform/index.ts";
 import { KubernetesMix } from "./kubernetes-mix.ts";
 import { allowedBytes, mostKeptBytes } from "./retention.ts";
 import { Workload } from "./workload.ts";
@@ -55,7 +63,7 @@ export default defineProbe<Settings>({
       .enum(["basic", "kubernetes"])
       .optional()
       .describe(
-        "`kubernetes` adds compaction, large values, old revisions and many kinds of watches, and needs `etcd.allowCompaction`; by default `basic`",
+        "`kubernetes` adds compaction, large values, old revisions and many kinds of watches, and needs `etcd-history` under `allowLoss` in the environment. Before etcd 3.7, it leaves out a transaction that corrupts members, unless `etcd-integrity` is listed too. By default `basic`",
       ),
   }),
   affectedBy: etcdMembers,
@@ -69,20 +77,24 @@ export default defineProbe<Settings>({
   sideEffect: ({ workload }) => (workload === "kubernetes" ? "compacts etcd" : undefined),
   footprint: ({ workload }) =>
     workload === "kubernetes"
-      ? `up to ${mostKeptBytes / 1024 ** 2} MiB in etcd, which it deletes afterwards; it compacts the history of all keys, and may leave the members of an etcd with a known bug with different data`
+      ? `up to ${mostKeptBytes / 1024 ** 2} MiB in etcd, which it deletes afterwards`
       : undefined,
+  damage: ({ workload }, { etcd }) => (workload === "kubernetes" ? [compactionDamage, ...lastTransaction(etcd)] : []),
   recordsHistory: true,
   defaults: { everyMs: 1000, timeoutMs: 2000 },
 
-  async preflight({ workload }, { name, world }) {
-    if (workload === "kubernetes") await spaceForKubernetes(name, world);
+  async preflight({ workload }, { world }) {
+    if (workload === "kubernetes") allowedBytes(await statusesOf(world));
   },
 
   async open({ clients, keys, rate: perSecond, workload: kind }, context) {
     const { world, clock, run, name, timeoutMs, openFile, note } = context;
     const fleet = await world.etcd();
     await fleet.warm(dialTimeoutMs);
-    const spaceBytes = kind === "kubernetes" ? await spaceForKubernetes(name, world) : undefined;
+    const statuses = kind === "kubernetes" ? await statusesOf(world) : undefined;
+    const spaceBytes = statuses && allowedBytes(statuses);
+    const members = (statuses ?? []).map((status) => ({ status: status instanceof Error ? undefined : status }));
+    const sendsAll = lastTransaction({ members }).every((damage) => allowsLoss(world.environment, damage));
     const own = await ownFolder(fleet, context);
     const said = tally();
     let writer: HistoryWriter | undefined;
@@ -102,7 +114,7 @@ export default defineProbe<Settings>({
         timeoutMs,
         clock,
         rng: seeded(seedFor(0, run.id)),
-        mix: spaceBytes === undefined ? undefined : (input) => new KubernetesMix(input, spaceBytes),
+        mix: spaceBytes === undefined ? undefined : (input) => new KubernetesMix(input, spaceBytes, sendsAll),
         async begin(head) {
           const file = (writer = await HistoryWriter.create(openFile, head, world.mask, clock));
           return (record) => file.record(record);
@@ -131,21 +143,20 @@ export default defineProbe<Settings>({
   ...folderUndo,
 });
 
-/**
- * How many bytes the kubernetes workload may keep in etcd.
- *
- * @throws ExpectedError if the environment doesn't allow the workload, or etcd is too full for it
- */
-async function spaceForKubernetes(name: string, world: World): Promise<number> {
-  const { environment } = world;
-  if (environment.etcd?.allowCompaction !== true)
-    throw new ExpectedError(
-      `${compactionRefusal(`probe ${name}`, environment.name)} there, or remove workload: kubernetes`,
-      exitCodes.refused,
-    );
+/** What the last transaction of the kubernetes workload may do to these members. A silent one may not have been upgraded yet. */
+function lastTransaction(etcd: EtcdReleases | undefined): Damage[] {
+  const known = etcd?.members.every(({ status }) => status) ? etcd : undefined;
+  const cause = "a transaction that writes and reads a compacted revision";
+  return corruptionDamage(cause, "write-with-compacted-read", known).map((damage) => ({
+    ...damage,
+    otherwise: `leaves one check out, because ${damage.says}`,
+  }));
+}
+
+async function statusesOf(world: World): ReturnType<EtcdFleet["statuses"]> {
   const fleet = await world.etcd();
   await fleet.warm(dialTimeoutMs);
-  return allowedBytes(await fleet.statuses(dialTimeoutMs, dialTimeoutMs));
+  return fleet.statuses(dialTimeoutMs, dialTimeoutMs);
 }
 
 /** Deleted values take up space until they are compacted. */

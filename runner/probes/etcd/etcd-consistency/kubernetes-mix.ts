@@ -33,6 +33,7 @@ export class KubernetesMix implements Mix {
   readonly chooser: Chooser;
   readonly watches: readonly MemberWatch[];
   readonly #input: MixInput;
+  readonly #writesWithCompactedRead: boolean;
   readonly #retention: Retention;
   readonly #futureWatches: readonly MemberWatch[];
   readonly #running: Promise<unknown>;
@@ -42,8 +43,12 @@ export class KubernetesMix implements Mix {
   #streams = 0;
   #crowdAtMs: number;
 
-  /** @param allowedBytes how much it may keep in etcd */
-  constructor(input: MixInput, allowedBytes: number) {
+  /**
+   * @param allowedBytes how much it may keep in etcd
+   * @param writesWithCompactedRead whether it ends with the transaction that corrupts some releases
+   */
+  constructor(input: MixInput, allowedBytes: number, writesWithCompactedRead: boolean) {
+    this.#writesWithCompactedRead = writesWithCompactedRead;
     const { fleet, rng, keys, firstRevision, clock } = input;
     const retention = new Retention(firstRevision);
     this.#input = { ...input, record: (record) => this.#learn(record, input) };
@@ -94,6 +99,8 @@ export class KubernetesMix implements Mix {
   async finish(clients: readonly Client[]): Promise<void> {
     await this.#running;
     await Promise.all(this.#futureWatches.map((watch) => watch.close()));
+    // Even the first of them is unsafe: another client may compact its revision before etcd applies it.
+    if (!this.#writesWithCompactedRead) return;
     const key = "k0";
     for (const [index, client] of clients.entries()) {
       const { r: old } = await client.ask({ op: "put", k: key, v: this.chooser.value(index) });

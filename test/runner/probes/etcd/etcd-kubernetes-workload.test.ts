@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { EtcdHistory } from "../../../../runner/consistency/etcd-history.ts";
 import { checkEtcd } from "../../../../runner/consistency/etcd/check.ts";
 import { noLimit, type HistoryRecord } from "../../../../runner/consistency/index.ts";
+import type { Inventory } from "../../../../runner/core/index.ts";
 import { seeded } from "../../../../runner/core/rng.ts";
 import type { EtcdSelf } from "../../../../runner/platform/etcd/data.ts";
 import { EtcdFailure } from "../../../../runner/platform/etcd/failure.ts";
@@ -23,7 +24,7 @@ const perSecond = 100;
 
 type Meddling = (etcd: SampleEtcd, sleep: (forMs: number) => Promise<void>) => Promise<void>;
 
-async function recorded(meddle: Meddling, spaceBytes = 16 * mebibyte) {
+async function recorded(meddle: Meddling, spaceBytes = 16 * mebibyte, sendsAll = true) {
   const clock = simulatedClock();
   const etcd = new SampleEtcd(3, clock);
   const records: HistoryRecord[] = [];
@@ -37,7 +38,7 @@ async function recorded(meddle: Meddling, spaceBytes = 16 * mebibyte) {
       timeoutMs: 1000,
       clock,
       rng: seeded(1),
-      mix: (input) => new KubernetesMix(input, spaceBytes),
+      mix: (input) => new KubernetesMix(input, spaceBytes, sendsAll),
       begin: async () => (record) => records.push(record),
       onOperation() {},
     }),
@@ -90,6 +91,13 @@ describe("the kubernetes workload of etcd-consistency", () => {
         [undefined, "etcdserver: mvcc: required revision has been compacted"],
       );
     });
+  });
+
+  it("never writes and reads an old revision in one transaction where that is not allowed", async () => {
+    const { operations, notHeld } = await recorded((_etcd, sleep) => sleep(5_000), undefined, false);
+    const oldReads = operations.filter((one) => one.op === "txn").filter((one) => one.success[0]![0] === "range");
+    assert.ok(oldReads.length > 0 && oldReads.every(({ success }) => success.every(([kind]) => kind !== "put")));
+    assert.deepEqual(notHeld, []);
   });
 
   it("holds when members fall silent and refuse connections, and others compact", async () => {
@@ -176,26 +184,30 @@ describe("the kubernetes workload of etcd-consistency", () => {
   describe("as a probe", () => {
     const spec = { kind: "etcd-consistency", clients: 4, keys: 3, rate: 40, workload: "kubernetes" } as const;
 
-    function setUp(allowCompaction: boolean) {
+    function setUp(allowLoss = ["etcd-history"]) {
       const clock = simulatedClock();
       const etcd = new SampleEtcd(3, clock);
       const sample = sampleContext(clock, { fleet: etcd.fleet, folder: scratchFolder() });
       const { environment } = sample.world;
       const world: World = {
         ...sample.world,
-        environment: { ...environment, etcd: { ...environment.etcd!, allowCompaction } },
+        environment: { ...environment, allowLoss },
       };
       return { clock, etcd, context: { ...sample, world } };
     }
 
-    it("is refused before it writes, unless the environment allows compaction", async () => {
-      const { clock, etcd, context } = setUp(false);
-      await assert.rejects(clock.until(etcdConsistency.open(spec, context)), /set etcd\.allowCompaction: true/);
-      assert.equal(etcd.data.revision, 1);
+    it("declares the loss of etcd's history, and that of its integrity only on releases with the bug", () => {
+      const lossesOn = (...versions: string[]) => {
+        const members = versions.map((version) => ({ status: { version } }));
+        return etcdConsistency.damage!(spec, { etcd: { members } } as unknown as Inventory).map(({ loss }) => loss);
+      };
+      assert.deepEqual(lossesOn("3.7.0", "3.7.1"), ["etcd-history"]);
+      assert.deepEqual(lossesOn("3.7.0", "3.6.5"), ["etcd-history", "etcd-integrity"]);
+      assert.deepEqual(lossesOn(), ["etcd-history", "etcd-integrity"]);
     });
 
     it("deletes its keys and compacts their old values", async () => {
-      const { clock, etcd, context } = setUp(true);
+      const { clock, etcd, context } = setUp();
       const probe = await clock.until(etcdConsistency.open(spec, context));
       await clock.advance(2_000);
       await clock.until(probe.close());
@@ -204,7 +216,7 @@ describe("the kubernetes workload of etcd-consistency", () => {
     });
 
     it("is refused for a user that may not compact, unlike the basic workload", async () => {
-      const { etcd, context } = setUp(true);
+      const { etcd, context } = setUp();
       const denied = new EtcdFailure("answered", "etcdserver: permission denied");
       const answer = async (): Promise<never[]> => [];
       Object.assign(etcd.fleet.members[0]!, { hash: answer, keys: answer, compact: () => Promise.reject(denied) });
