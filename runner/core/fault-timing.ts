@@ -33,6 +33,11 @@ export function isKill({
   return undo === null || undoOnlyCleansUp === true || maySurvive === true;
 }
 
+/** The key with which a drill says how long a fault lasts; undefined if it has none. */
+export function durationKeyOf(spec: FaultSpec): "for" | "minDuration" | "until" | undefined {
+  return (["for", "minDuration", "until"] as const).find((key) => spec[key] !== undefined);
+}
+
 /** Whether it only counts as in force once its effect is seen. The evidence of the others comes late by nature. */
 export function startsWithEffect({ undo, effectWithinMs, hitsZone, unobservable }: FaultPlan): boolean {
   return undo !== null && effectWithinMs === undefined && !hitsZone && unobservable === undefined;

@@ -229,6 +229,7 @@ export {
   hasNoDuration,
   injectDeadlineMs,
   isInForceFor,
+  durationKeyOf,
   isKill,
   maxExtensionMs,
   overlapsOf,
@@ -238,6 +239,7 @@ export {
   type Probed,
   type Slot,
 } from "./fault-timing.ts";
+export { mayHitAnything } from "./unknown-reach.ts";
 export { keepHeapSmall } from "./heap.js";
 export { whileOwned } from "./owner-process.ts";
 export { isProcessAlive, killGroup, seesProcesses, startTimeOf, thisMachine } from "./process.ts";

@@ -116,9 +116,10 @@ export const targetSchema = z
         id: text.describe("The plugin's own id for it"),
         labels: z.record(text, text).optional(),
         inZone: number.describe("How many targets the plugin listed in its zone"),
+        isDeclared: flag.describe("The environment file names it under `hits`. Nothing says what depends on it"),
       })
       .optional()
-      .describe("What a plugin reported about a target of its own"),
+      .describe("What a plugin reported about a target of its own, or what a command says it hits"),
     survives: flag.describe("It survives the fault (it is cut off, or loses its disk), so nothing replaces it"),
     silenced: flag.describe("It does not answer while the fault lasts: it is stopped, frozen or cut off"),
     isCutOff: flag.describe("It keeps running, but cannot be reached"),

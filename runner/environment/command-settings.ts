@@ -69,12 +69,21 @@ export const commandsSchema = z.record(
         .register(keys, { is: "secret" }),
       undo: words
         .optional()
-        .describe("Undoes what `run` did. It may run twice, and also after an interrupted `run`")
+        .describe(
+          "Undoes what `run` did. It may run twice, and also after an interrupted `run`. A fault needs it, unless it is `selfHealing`",
+        )
         .register(keys, { is: "command" }),
+      selfHealing: z
+        .literal(true)
+        .optional()
+        .describe(
+          "For a fault without `undo`, such as a kill: the platform repairs the damage. A target has recovered once `inForce` exits with 1 again, or once it was replaced",
+        )
+        .register(keys, { is: "plain" }),
       inForce: words
         .optional()
         .describe(
-          "A read-only check: exits with 0 while the effect of `run` lasts, otherwise with 1. It verifies the effect and the undo; with `$names` or `$ids`, also for each target alone",
+          "Required for a fault or a response. A read-only check: exits with 0 while the effect of `run` lasts, otherwise with 1. It verifies the effect and the undo; with `$names` or `$ids`, also for each target alone",
         )
         .register(keys, { is: "command" }),
       timeout: positiveDuration
@@ -83,10 +92,22 @@ export const commandsSchema = z.record(
         .register(keys, { is: "plain" }),
       hits: selectSchema
         .omit({ zone: true, notZone: true, notRole: true, pick: true })
-        .extend({ zone: optionalText.describe("A zone such as `eu-west-1a`") })
+        .extend({
+          zone: optionalText.describe("A zone such as `eu-west-1a`"),
+          external: z
+            .array(z.string().min(1))
+            .min(1)
+            .optional()
+            .describe(
+              "Names for what is neither a machine nor a pod, such as a feature flag. Naming it here opts it in; `deny.names` and `limits.external` apply",
+            ),
+        })
+        .refine(({ external, ...select }) => !external || Object.keys(select).length === 0, {
+          error: "give either external, or keys that select machines or pods",
+        })
         .optional()
         .describe(
-          "What it hits, written like `select` in a drill, so that the limits apply. Only for a command without `$names` and `$ids`",
+          "What it hits, written like `select` in a drill, so that opt-in and limits apply. Required for a fault without `$names` and `$ids`",
         )
         .register(keys, { is: "plain" }),
       folder: optionalText
@@ -129,6 +150,8 @@ export const commandsSchema = z.record(
       if (!isChore && use !== "fault" && takesTargets(command.run)) reject("run", `a ${use} takes no $names or $ids`);
       for (const key of ["undo", "inForce", "hits"] as const)
         if ((use === "probe" || use === "lookup") && command[key]) reject(key, `a ${use} breaks nothing: leave it out`);
+      if (command.selfHealing && use !== "fault") reject("selfHealing", "it only works for a fault");
+      else if (command.selfHealing && command.undo) reject("selfHealing", "it has an undo: leave one of them out");
       for (const key of ["readOnly", "maxConcurrent"] as const)
         if (use !== "probe" && command[key] !== undefined) reject(key, "it only works with use: probe");
     })

@@ -1,5 +1,5 @@
 // Which of etcd's endpoints a run must not expect to serve, because it has taken their members away.
-import type { EtcdMember, Inventory, Target } from "../core/index.ts";
+import { mayHitAnything, type EtcdMember, type Inventory, type Target } from "../core/index.ts";
 import type { EtcdAbsence, ProbeContext } from "../kinds/index.ts";
 import { isHealthy } from "../planning/index.ts";
 import { isPod, mayHost, podsOfMembers } from "../targets/index.ts";
@@ -21,7 +21,7 @@ export function followEtcdAbsences(
   const isHit = (member: EtcdMember, targets: readonly Target[]): boolean =>
     targets.some((target) => target.etcdMember === member.id || isPod(target, pods.get(member)));
   const mayBeHit = (member: EtcdMember, { spec, plan: { targets, surge } }: BegunFault): boolean =>
-    (targets.length === 0 && !surge) ||
+    (mayHitAnything(targets) && !surge) ||
     // After a cut between two groups, or around most members, those without a leader need not be the selected ones.
     ("peers" in spec && spec.peers !== undefined) ||
     2 * members.filter((one) => isHit(one, targets)).length >= members.length ||

@@ -240,6 +240,7 @@ export class Injection {
       timeoutMs: scenario.recovery.undoTimeout,
       ...(this.inForce && { injection: { beganMs: this.beganMs, isSeen, onUnconfirmed } }),
       cutShortMs: this.#cutShortMs,
+      isRecoveryChecked: true,
       surges: this.#input.surges,
       hitMachines,
       note: this.#note,

@@ -202,6 +202,8 @@ export interface FaultContext {
   readonly signal: AbortSignal;
   /** During undo: the clock time at which `signal` is aborted. */
   readonly deadlineMs?: number;
+  /** During undo: the run is alive, and goes on to check whether the targets recover. */
+  readonly isRecoveryChecked?: boolean;
   /** During injection: aborted when the run is stopped. Long operations then end early and are undone. */
   readonly stopping?: AbortSignal;
   /** Says what is being waited for, or undefined for nothing. Shown to the user on a timeout. */

@@ -153,17 +153,12 @@ interface Verification<Stored> {
   /** `preflight` tests the undo, as a dry run or while it is a no-op. For other kinds, `plan` says that it is untested. */
   readonly triesUndo?: true;
   /** For a fault whose work the environment file defines: what other faults state once. */
-  configured?(
-    state: Stored,
-    context: Pick<PlanContext, "world" | "isResponse"> & { readonly fault: string },
-  ): Configured;
+  configured?(state: Stored, context: Pick<PlanContext, "world"> & { readonly fault: string }): Configured;
 }
 
 export interface Configured {
   readonly name: string;
   readonly hasUndo: boolean;
-  /** Why `isActive` can't be asked. */
-  readonly unobservable?: string | undefined;
   /** How long it may stay active after `undo`, before that is called again. */
   readonly endsWithinMs: number;
 }

@@ -35,7 +35,7 @@ export type { HitMachine } from "./families/aws.ts";
 export type { MeshContext, RbacRule } from "./families/kubernetes.ts";
 export type { SurgeControl } from "./families/services.ts";
 export { drillWithFault, drillWithProbe } from "./example-drills.ts";
-export { checkFault, checkRecordedFault } from "./lifecycle/check.ts";
+export { checkFault, checkRecordedFault, hasOwnCheck } from "./lifecycle/check.ts";
 export { injectFault } from "./lifecycle/inject.ts";
 export { prepareFault } from "./lifecycle/plan.ts";
 export { claimedBy, protectedGroups, reachedBy, recordFromTags, reducedToPlan } from "./lifecycle/record.ts";

@@ -1,5 +1,5 @@
 /** Which of the environment's role lookups and health checks a fault concerns. */
-import type { FaultPlan, Inventory } from "../core/index.ts";
+import { mayHitAnything, type FaultPlan, type Inventory } from "../core/index.ts";
 import type { Environment, RoleLookup } from "../environment/index.ts";
 import type { Candidate } from "../platform/index.ts";
 import { candidatesIn, wasHit } from "./role-holders.ts";
@@ -24,7 +24,7 @@ export function lookupsHitBy(
   environment: Environment,
 ): (NamedLookup & { readonly candidates: readonly Candidate[] })[] {
   const isHit = (candidate: Candidate): boolean =>
-    faults.some(({ targets, groups }) => (targets.length === 0 ? !groups : wasHit(candidate, targets)));
+    faults.some(({ targets, groups }) => (mayHitAnything(targets) ? !groups : wasHit(candidate, targets)));
   return allLookups(environment)
     .map((one) => ({ ...one, candidates: candidatesIn(one.lookup, inventory, environment) }))
     .filter(({ candidates }) => candidates.some(isHit));

@@ -30,6 +30,8 @@ export interface AffectedResource {
   readonly marks: Labels | undefined;
   /** Only its network interface can be seen, so its name and tags can't be found out. */
   readonly hasUnknownOwner?: true;
+  /** The environment file names it, which opts it in. */
+  readonly isDeclared?: true | undefined;
   /** For pods and workloads; undefined if unknown. */
   readonly namespace?: string | undefined;
   readonly namespaceLabels?: Labels | undefined;
@@ -104,8 +106,8 @@ export function affectedBy(
           },
         ];
       case "external": {
-        const { noun, id, labels } = target.external!;
-        return [{ kind: "external", says: `${noun} ${target.name}`, names: [target.name, id], marks: labels ?? {} }];
+        const { noun, id, labels: marks = {}, isDeclared } = target.external!;
+        return [{ kind: "external", says: `${noun} ${target.name}`, names: [target.name, id], marks, isDeclared }];
       }
       // They have rules of their own, in managed-guard.ts.
       case "database":

@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
-import { poolOf, type Inventory, type Plan, type Target } from "../core/index.ts";
+import { mayHitAnything, poolOf, type Inventory, type Plan, type Target } from "../core/index.ts";
 import { wallsOf, lookupOf, withCandidates } from "../environment/index.ts";
 import { lookupsHitBy, matchGroups, matchInstances, selectsPods, type Kinds, type Polled } from "../kinds/index.ts";
 import { needsFocus, type Focus, type World } from "../platform/index.ts";
@@ -49,7 +49,7 @@ export function focusOf(input: FocusInput, followed: readonly Target[] = []): Fo
   const targets = faults.flatMap((fault) => fault.targets);
   const hitsNodes = targets.some(({ kind, node }) => kind === "node" || (kind === "instance" && node !== undefined));
   // A fault that doesn't say what it hits may hit any candidate of a role lookup or health check.
-  const untargeted = plan.faults.filter((fault) => fault.targets.length === 0);
+  const untargeted = plan.faults.filter((fault) => mayHitAnything(fault.targets));
   const candidates = lookupsHitBy(untargeted, inventory, world.environment).flatMap((one) => one.candidates);
   const ids = new Set([
     ...candidates.map(({ id }) => id),

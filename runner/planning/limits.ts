@@ -99,7 +99,7 @@ export function tooManyPodsOfWorkload(
   });
 }
 
-/** No other limit covers a plugin's own targets, so an environment that doesn't mention them allows none. */
+/** No other limit covers the external targets of plugins and commands, so an environment that doesn't mention them allows none. */
 export function tooManyExternal(
   input: Parameters<typeof passedLimits>[0],
   { external: hit = 0 }: BlastRadius,
@@ -107,7 +107,7 @@ export function tooManyExternal(
   const { name, limits } = input.environment;
   const passed =
     hit > 0 && limits.external === undefined
-      ? `but environment ${name} doesn't say how many of a plugin's targets may be; add limits: { external: ${hit} } to its file`
+      ? `but environment ${name} doesn't say how many of them may be; add limits: { external: ${hit} } to its file`
       : passedLimits(input, "external", (limit) => hit > limit);
   return passed && `${count(hit, "external target")} would be hit, ${passed}`;
 }

@@ -3,11 +3,12 @@ import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import { toleranceOf } from "../../scenarios/slo-forms.ts";
 import {
   listed,
+  mayHitAnything,
   type Expectation,
+  type HealthCheck,
   type Inventory,
   type Plan,
   type PlannedFault,
-  type HealthCheck,
 } from "../core/index.ts";
 import {
   matchPods,
@@ -31,8 +32,10 @@ export function predict(
 ): Expectation[] {
   // What a chore takes down, and for how long, depends on how it is done.
   if (plan.faults.some(({ kind }) => kinds.faults[kind]?.traits?.isChore)) return [];
-  // A command that names no target may hit anything.
-  if (plan.faults.some(({ kind, targets }) => targets.length === 0 && kinds.faults[kind]?.needs?.includes("commands")))
+  // A command that names no machine or pod may hit anything.
+  if (
+    plan.faults.some(({ kind, targets }) => mayHitAnything(targets) && kinds.faults[kind]?.needs?.includes("commands"))
+  )
     return [];
   // Several faults may hit the same target.
   const hit = [

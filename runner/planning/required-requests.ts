@@ -1,6 +1,6 @@
 /** Drills that have to measure requests, because the environment or a gate says so. */
 import type { Scenario } from "../../scenarios/schema.ts";
-import { measuresRequests, type Inventory, type Plan, type Pod } from "../core/index.ts";
+import { mayHitAnything, measuresRequests, type Inventory, type Plan, type Pod } from "../core/index.ts";
 import { servicesOfWorkload, throughPods, type Kinds, type ResolveContext } from "../kinds/index.ts";
 import { unlessForbidden } from "../platform/index.ts";
 
@@ -61,7 +61,7 @@ function mayHaveCallers({ faults }: Plan, { kubernetes }: Inventory): boolean {
   return (
     faults.some(({ meshNamespaces }) => meshNamespaces) ||
     (kubernetes?.pods ?? []).some(
-      (pod) => pod.mesh && (targets.length === 0 || targets.some(({ namespace }) => namespace === pod.namespace)),
+      (pod) => pod.mesh && (mayHitAnything(targets) || targets.some(({ namespace }) => namespace === pod.namespace)),
     )
   );
 }

@@ -64,7 +64,7 @@ export function targetPolicyRefusals(
   const { things, opaque } = affectedBy(fault, inventory, environment);
   if (things.length === 0 && !fault.targets.some(isManaged))
     return [
-      `fault ${fault.id} does not report what it would hit, but environment ${environment.name} restricts what may be hit; if it is a command, say what it hits with "hits" in the environment file`,
+      `fault ${fault.id} does not report what it would hit, but environment ${environment.name} restricts what may be hit`,
     ];
   const bad = new Map<string, Named[]>();
   const add = (reason: string | undefined, thing: Named): void => {
@@ -179,10 +179,11 @@ function whyDenied(thing: AffectedResource, environment: TargetPolicy): string |
 const optedInElsewhere: readonly AffectedResource["kind"][] = ["role", "volume", "subnet"];
 
 /** Whatever goes down with an opted-in target is covered by it, except pods if labels are required. */
-function needsOptIn({ kind, because }: AffectedResource, { optIn }: TargetPolicy): boolean {
+function needsOptIn({ kind, because, isDeclared }: AffectedResource, { optIn }: TargetPolicy): boolean {
   return (
     optIn !== undefined &&
     !optedInElsewhere.includes(kind) &&
+    !isDeclared &&
     (because === undefined || (kind === "pod" && because === "instance" && optIn.labels !== undefined))
   );
 }

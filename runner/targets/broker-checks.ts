@@ -1,6 +1,6 @@
 /** A broker is back once its cluster is as well replicated as it was before the first fault. */
 import type { Scenario } from "../../scenarios/schema.ts";
-import { messageOf, type Clock, type FaultPlan, type Inventory, type Target } from "../core/index.ts";
+import { mayHitAnything, messageOf, type Clock, type FaultPlan, type Inventory, type Target } from "../core/index.ts";
 import type { Absence } from "../journal/index.ts";
 import { podCandidate, wasHit, type Kinds } from "../kinds/index.ts";
 import {
@@ -89,7 +89,7 @@ export class BrokerChecks {
       kinds.probes[kind]?.needs?.includes("events"),
     );
     return (target) => {
-      if (!target) return plan.targets.length === 0 && !plan.groups ? [anywhere] : [];
+      if (!target || mayHitAnything([target])) return mayHitAnything(plan.targets) && !plan.groups ? [anywhere] : [];
       const brokers = this.membersOn([target]);
       if (brokers.length === 0) return isAboutEvents ? [anywhere] : [];
       // It may be a controller, or have nothing to do with the brokers on its machine.

@@ -59,7 +59,9 @@ export function recordChecker(
   snapshot: Snapshot,
 ): (target: Target, record: TargetRecord, missing: readonly MissingTarget[]) => Finding {
   const known = new Map<Requirement, Checked>();
-  return (target, { requires, notReplaced }, missing) => {
+  return (target, { requires, notReplaced, maySurvive }, found) => {
+    // The fault's effect on a target that is gone never ends, and other requirements ask for its replacement.
+    const missing = maySurvive && isReplaced(target, requires, snapshot.inventory) ? [] : found;
     const all = requires.map((requirement): Checked => {
       if (snapshot.scaledIn?.has(target.id) && (requirement.code === "node" || requirement.code === "machine"))
         return { absent: [], evidence: "reported" };
@@ -77,6 +79,12 @@ export function recordChecker(
     if (!evidence) return { absent: [{ code: "unprovable", name: target.name }] };
     return { absent, evidence, ...(resized.length > 0 && { resized }) };
   };
+}
+
+function isReplaced({ kind, id }: Target, requires: readonly Requirement[], inventory: Inventory): boolean {
+  if (kind === "pod" && requires.some(({ code }) => code === "workload" || code === "job"))
+    return inventory.kubernetes?.pods.every(({ uid }) => uid !== id) ?? false;
+  return requires.some((one) => one.code === "machine" && one.isReplaceable && isEnded(stateOf(one.id, inventory)));
 }
 
 function check(requirement: Requirement, snapshot: Snapshot, missing: readonly MissingTarget[]): Checked {
@@ -140,13 +148,17 @@ function member({ id, name, serving }: RequirementOf<"member">, inventory: Inven
   ];
 }
 
-function machine(
-  { id, name, isReplaceable }: RequirementOf<"machine">,
-  { instances, machines = [] }: Inventory,
-): Absence[] {
-  const state = [...instances, ...machines].find((one) => one.id === id)?.state;
-  const isEnded = state === undefined || state === "shutting-down" || state === "terminated";
-  return state === "running" || (isEnded && isReplaceable) ? [] : [{ code: "machine", name, state }];
+function stateOf(id: string, { instances, machines = [] }: Inventory) {
+  return [...instances, ...machines].find((one) => one.id === id)?.state;
+}
+
+function isEnded(state: ReturnType<typeof stateOf>): boolean {
+  return state === undefined || state === "shutting-down" || state === "terminated";
+}
+
+function machine({ id, name, isReplaceable }: RequirementOf<"machine">, inventory: Inventory): Absence[] {
+  const state = stateOf(id, inventory);
+  return state === "running" || (isEnded(state) && isReplaceable) ? [] : [{ code: "machine", name, state }];
 }
 
 function node({ name, wasCordoned, isReplaceable }: RequirementOf<"node">, { kubernetes }: Inventory): Absence[] {

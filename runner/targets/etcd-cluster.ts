@@ -1,6 +1,7 @@
 // Members that answer again are not enough: together they must be the cluster that was there before.
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
+  mayHitAnything,
   poolOf,
   workOfCommand,
   type EtcdMember,
@@ -39,7 +40,7 @@ export function replaceableMembers(
     );
     const machine = inventory.instances.find(({ id }) => id === member.instanceId);
     const isManaged = (pod?.workload ?? machine?.group ?? (machine && poolOf(machine))) !== undefined;
-    const mayBeHit = targets.length === 0 || hits.length > 0;
+    const mayBeHit = mayHitAnything(targets) || hits.length > 0;
     return mayBeHit && (mayDestroy || isManaged || hits.some(({ survives }) => !survives)) ? member.id : [];
   });
 }

@@ -1,7 +1,14 @@
 /** What the environment's `roleLookups` and `healthChecks` require of the clusters that a fault has hit. */
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
-import { isKill, type FaultPlan, type FaultTraits, type Inventory, type Target } from "../core/index.ts";
+import {
+  isKill,
+  mayHitAnything,
+  type FaultPlan,
+  type FaultTraits,
+  type Inventory,
+  type Target,
+} from "../core/index.ts";
 import { portOfLookup, withCandidates, type Environment, type RoleLookup } from "../environment/index.ts";
 import type { Requirement } from "../journal/index.ts";
 import { lookupsHitBy, machinesIn, matchMachines, wasHit } from "../kinds/index.ts";
@@ -32,7 +39,9 @@ export function lookupRequirements(input: LookupInput): (target?: Target) => Loo
   );
   return (target) =>
     lookups
-      .filter(({ candidates }) => !target || candidates.some((one) => wasHit(one, [target])))
+      .filter(
+        ({ candidates }) => !target || mayHitAnything([target]) || candidates.some((one) => wasHit(one, [target])),
+      )
       .map(({ code, name, lookup, candidates }) => {
         if (code === "role")
           return {

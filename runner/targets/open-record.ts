@@ -2,6 +2,7 @@ import type { FaultSpec } from "../../scenarios/schema.ts";
 import {
   hasKind,
   isDaemon,
+  mayHitAnything,
   parseRef,
   poolOf,
   shortName,
@@ -103,7 +104,7 @@ export function openRecords(input: OpenInput): TargetRecord[] {
     // These outlast a target that is gone for good: a machine's pods have to run elsewhere, for example.
     const onNode = workloads.onNodeOf(target, notReplaced !== undefined);
     const aftermath = [
-      ...(asMember.length > 0 ? ofEtcd : []),
+      ...(asMember.length > 0 || mayHitAnything([target]) ? ofEtcd : []),
       ...onNode,
       ...workloads.oldPodsOf([...own, ...onNode]),
       ...(input.lookups?.(target) ?? []),
@@ -143,7 +144,8 @@ function machine(target: Target, { plan, live, listed, hasOwnCheck, protectedGro
     protectedGroups.includes(target.group ?? "") || suspended.some((one) => replacingProcesses.includes(one));
   if (!listed.has(id))
     return [{ code: "machine", id, name: shortName(name), ...(!isProtected && replaceable(target)) }];
-  return hasOwnCheck ? [] : [{ code: "host", id, name, address }];
+  // A fault without an undo only checks that its effect has ended.
+  return hasOwnCheck && !plan.maySurvive ? [] : [{ code: "host", id, name, address }];
 }
 
 function replaceable(owners: Pick<Target, "group" | "pool">): { isReplaceable?: true } {

@@ -3,6 +3,7 @@ import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import { definitionOf } from "../../scenarios/slo-forms.ts";
 import {
   isRepeat,
+  mayHitAnything,
   messageOf,
   type Clock,
   type Cluster,
@@ -21,7 +22,14 @@ import {
   type TargetCheck,
   type TargetRecord,
 } from "../journal/index.ts";
-import { protectedGroups, isNodeOf, nodeOfTarget, type Kinds, type MissingTarget } from "../kinds/index.ts";
+import {
+  hasOwnCheck,
+  protectedGroups,
+  isNodeOf,
+  nodeOfTarget,
+  type Kinds,
+  type MissingTarget,
+} from "../kinds/index.ts";
 import { scaledInNodes } from "../kubernetes-model/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "./broker-checks.ts";
@@ -357,9 +365,11 @@ export class TargetRecords {
     });
   }
 
-  /** After a command that doesn't say what it hits, nothing else tells that a voter is gone. */
+  /** After a command that names no machine or pod, nothing else tells that a voter is gone. */
   #noteReplaced(due: readonly Hit[], inventory: Inventory): void {
-    const untargeted = due.filter(({ tracked }) => tracked.record.id === tracked.fault);
+    const untargeted = due.filter(
+      ({ tracked, target }) => tracked.record.id === tracked.fault || mayHitAnything([target]),
+    );
     for (const was of untargeted.flatMap(({ tracked }) => tracked.record.requires))
       for (const { id, name } of was.code === "etcd" ? formerVoters(was, inventory) : [])
         if (this.#replaceable.has(id)) this.#noteOnce({ code: "voter-removed", id, name });
@@ -406,7 +416,7 @@ export class TargetRecords {
       live,
       baseline: this.#baseline ?? inventory,
       lookups: this.#lookups(plan, spec, live),
-      hasOwnCheck: kinds.faults[plan.kind]?.checkRecovery !== undefined,
+      hasOwnCheck: hasOwnCheck(kinds.faults[plan.kind], plan),
       protectedGroups: protectedGroups(kinds.faults[plan.kind], plan.undo).map(({ name }) => name),
       listed: new Set(world.environment.machines?.map(({ name }) => name)),
     }).map((record, index) => this.#services.addTo(record, plan.targets[index]!, live));

@@ -52,6 +52,8 @@ export interface UndoInput {
   };
   /** When the injection stopped making requests, if it was cut short: its last call may still be in flight. */
   readonly cutShortMs: number | undefined;
+  /** As in the context. */
+  readonly isRecoveryChecked?: boolean;
   readonly hitMachines?: readonly HitMachine[] | undefined;
   readonly surges?: SurgeControl | undefined;
   note(text: string): void;
@@ -129,6 +131,7 @@ export async function undoFault({
   markRestarted = () => {},
   injection,
   cutShortMs,
+  isRecoveryChecked = false,
   hitMachines,
   surges,
 }: UndoInput): Promise<Undone> {
@@ -179,6 +182,7 @@ export async function undoFault({
             run,
             signal,
             deadlineMs: untilMs,
+            isRecoveryChecked,
             note,
             awaits,
             notAsBefore,

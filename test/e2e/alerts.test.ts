@@ -60,8 +60,14 @@ describe("alerts of a real Prometheus", function () {
       lock: { file: join(folder, "lock") },
       prometheus: { url: server.url },
       commands: {
-        down: { run: ["touch", "down", "began"], undo: ["rm", "-f", "down"], inForce: ["test", "-e", "down"] },
+        down: {
+          run: ["touch", "down", "began"],
+          undo: ["rm", "-f", "down"],
+          inForce: ["test", "-e", "down"],
+          hits: { external: ["service"] },
+        },
       },
+      limits: { external: 1 },
     });
     return [put(folder, "d.json", text), "--env", put(folder, "e.json", environment), "--out", runs.path];
   }

@@ -73,6 +73,8 @@ commands:
     run: [sh, -c, "kill -STOP ${cache.pid}"]
     undo: [sh, -c, "cd ${folder}; touch undoing; until test -e release; do sleep 0.1; done; sleep 0.5; kill -CONT ${cache.pid}"]
     inForce: [grep, -q, stopped, /proc/${cache.pid}/status]
+    hits: { external: [cache] }
+limits: { external: 1 }
 ${environment}
 `,
   );

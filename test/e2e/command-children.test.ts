@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { exitCodes } from "../../runner/core/index.ts";
 import { eventually, patiently } from "../eventually.ts";
 import { put, textAt } from "../scratch.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 
 describe("the child of a command fault", function () {
   this.timeout("3m");
@@ -20,7 +20,7 @@ describe("the child of a command fault", function () {
   /** `timeout` moves into a process group of its own. */
   const underTimeout = "timeout 100 sh child.sh & until [ -e pid ]; do sleep 0.05; done";
   const define = (inject: string, undo: string | undefined, more: object = {}): void => {
-    const down = { run: ["sh", "-c", inject], undo: undo && ["sh", "-c", undo], ...more };
+    const down = { ...downCommand, run: ["sh", "-c", inject], undo: undo && ["sh", "-c", undo], ...more };
     service.environment({ commands: { down } });
   };
 
@@ -54,20 +54,20 @@ describe("the child of a command fault", function () {
   });
 
   it("is left to the undo if the command succeeds", async () => {
-    define(`${inBackground}; touch down`, "rm -f down", { inForce: ["test", "-e", "down"] });
+    define(`${inBackground}; touch down`, "rm -f down");
     await service.expect(exitCodes.held, ...run);
     assert.equal(isRunning(), true);
   });
 
   it("stays if the command fails and has no undo that would start it again", async () => {
-    define(`${inBackground}; exit 1`, undefined);
+    define(`${inBackground}; exit 1`, undefined, { selfHealing: true });
     put(service.folder, "short.json", textAt(service.folder, "short.json").replace(',"for":"500ms"}]', "}]"));
     await service.expect(exitCodes.aborted, ...run);
     assert.equal(isRunning(), true);
   });
 
   it("stays if an undo starts it and then fails", async () => {
-    define("touch down", `[ -e pid ] || { ${inBackground}; exit 1; }; rm -f down`, { inForce: ["test", "-e", "down"] });
+    define("touch down", `[ -e pid ] || { ${inBackground}; exit 1; }; rm -f down`);
     await service.expect(exitCodes.held, ...run);
     assert.equal(isRunning(), true);
   });

@@ -35,8 +35,9 @@ describe("a drill that runs a command from the environment file", function () {
 lock: { file: '${join(folder, "lock")}' }
 traffic: { hosts: ['${host}'], maxRate: 100/s, maxRequests: 100000 }
 commands:
-  down: { run: [./down.sh, '0'], undo: [rm, -f, down], inForce: [test, -e, down] }
-  slowly-down: { run: [./down.sh, '60'], undo: [rm, -f, down], timeout: 2m }
+  down: { run: [./down.sh, '0'], undo: [rm, -f, down], inForce: [test, -e, down], hits: { external: [service] } }
+  slowly-down: { run: [./down.sh, '60'], undo: [rm, -f, down], inForce: [sh, -c, 'test -e down -a -z "$ELSEWHERE"'], hits: { external: [service] }, timeout: 2m }
+limits: { external: 1 }
 `,
     );
     for (const [name, command, baseline] of [
@@ -82,7 +83,7 @@ recovery: { timeout: 1m, stableFor: 1s }
     const { faults, notes, verdict } = runs.report();
     assert.match(
       verdict.fields!.fault![0]!,
-      /^fault “away” \(\S+\) was injected for .*; its command was “down\.sh 0”$/,
+      /^fault “away” \(\S+\) was injected on target service for .*; its command was “down\.sh 0”$/,
     );
     assert.equal(faults[0]!.effect!.says, "test -e down says yes");
     assert.match(faults[0]!.undone!.said, /^ran rm -f down$/);
@@ -163,14 +164,14 @@ recovery: { timeout: 1m, stableFor: 1s }
     );
   });
 
-  it("makes a sweep from another machine, which has no check to see it by, call for a human and block the next drill", async () => {
+  it("makes a sweep from another machine, whose check doesn't see it, call for a human and block the next drill", async () => {
     const running = start("slowly-down", "--no-watchdog");
     await eventually("the outage", () => isDown(), patiently);
     running.child.kill("SIGKILL");
     await running.ended;
     const sweep = ["recover", "--sweep", "--env", join(folder, "environment.yaml"), "--out", join(folder, "others")];
     const elsewhere = startFiredrill(sweep, {
-      env: { ...process.env, FIREDRILL_RUNTIME_DIR: join(folder, "elsewhere") },
+      env: { ...process.env, FIREDRILL_RUNTIME_DIR: join(folder, "elsewhere"), ELSEWHERE: "yes" },
     });
     const { stdout } = expectEnded(exitCodes.notUndone, sweep, await elsewhere.ended);
     assert.match(

@@ -9,12 +9,14 @@ import { expectEnded, expectExit, RunsFolder, startFiredrill } from "./firedrill
 import { answers } from "./in-process.ts";
 
 /** The service is down while the file `down` exists, unless `standby` does. The commands log when they act. */
-const commands = `commands:
+const commands = `limits: { external: 1 }
+commands:
   down:
     run: [sh, -c, 'date +%s%3N >> times; touch down; date +%s%3N >> times']
     undo: [sh, -c, 'date +%s%3N >> times; rm -f down; date +%s%3N >> times; echo fault >> undone']
     inForce: [test, -e, down]
-  wreck: { run: [touch, down], inForce: [test, -e, down] }
+    hits: { external: [service] }
+  wreck: { run: [touch, down], inForce: [test, -e, down], selfHealing: true, hits: { external: [service] } }
   ping: { use: probe, readOnly: true, run: [sh, -c, 'touch pinged; test ! -e down -o -e standby'] }
   slow: { use: probe, run: [sh, -c, 'test ! -e down && sleep 0.5'] }
   smoke: { use: probe, run: [sh, -c, 'test ! -e down && echo ran | tee -a smoked'] }
@@ -31,7 +33,7 @@ const commands = `commands:
     undo: [sh, -c, 'rm -f standby; echo "$WHO" >> undone']
     inForce: [test, -e, standby]
     secrets: { WHO: the-runbook }
-  outdated: { use: response, run: [sh, -c, 'echo no such host; exit 1'] }
+  outdated: { use: response, run: [sh, -c, 'echo no such host; exit 1'], inForce: ['false'] }
   stuck: { use: response, run: ['true'], inForce: [sh, -c, 'test -e down && touch asked && sleep 600'], timeout: 10m }
 `;
 

@@ -41,7 +41,8 @@ describe("an outage that a drill has caused", () => {
       `name: shop
 lock: { file: lock }
 traffic: { hosts: [127.0.0.1], maxRate: 50/s, maxRequests: 100000 }
-commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e, down] } }`,
+limits: { external: 1 }
+commands: { down: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e, down], hits: { external: [service] } } }`,
     );
   });
   afterEach(() => (stop(), runs.remove()));

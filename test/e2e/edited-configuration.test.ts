@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { eventually, patiently } from "../eventually.ts";
 import { put, textAt } from "../scratch.ts";
 import type { Running } from "./firedrill.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 
 describe("configuration that is edited", function () {
   this.timeout("5m");
@@ -20,7 +20,7 @@ describe("configuration that is edited", function () {
     put(service.folder, "hit.sh", `echo ${target} >> hits; touch down; until [ -e go ]; do sleep 0.05; done`);
     put(service.folder, "restore.sh", `cd "$(dirname "$0")"; rm -f ${target === "staging" ? "down" : target}`);
     const inForce = ["test", "-e", target === "staging" ? "down" : target];
-    const commands = { down: { run: ["sh", "hit.sh"], undo: ["sh", "restore.sh"], inForce } };
+    const commands = { down: { ...downCommand, run: ["sh", "hit.sh"], undo: ["sh", "restore.sh"], inForce } };
     service.environment({ name: target, commands, ...more });
   };
   const checkOut = (target: string): void => {

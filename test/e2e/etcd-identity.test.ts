@@ -26,8 +26,10 @@ async function setUp(probe: string) {
         run: ["sh", "-c", "touch begun on; until [ -e done ]; do sleep 0.1; done"],
         undo: ["rm", "-f", "on"],
         inForce: ["test", "-e", "on"],
+        hits: { external: ["nothing"] },
       },
     },
+    limits: { external: 1 },
   };
   const drill = {
     name: "identity",

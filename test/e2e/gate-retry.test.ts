@@ -6,7 +6,7 @@ import type { JudgedRun } from "../../runner/judging/index.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
 import { expectAnswer } from "./in-process.ts";
 import { pauseProcess } from "./local-etcd.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 import { eventually, patiently } from "../eventually.ts";
 
 describe("a gate whose run is stopped for four seconds", () => {
@@ -19,7 +19,7 @@ describe("a gate whose run is stopped for four seconds", () => {
     // A harmless fault, whose injection waits for the test: the stall can't come too late.
     const inject = ["sh", "-c", "touch on; until [ -e go ]; do sleep 0.1; done"];
     service.environment({
-      commands: { down: { run: inject, undo: ["rm", "-f", "on"], inForce: ["test", "-e", "on"] } },
+      commands: { down: { ...downCommand, run: inject, undo: ["rm", "-f", "on"], inForce: ["test", "-e", "on"] } },
     });
     const drill = {
       probes: { service: { kind: "http", url, every: "100ms", timeout: "3s" } },

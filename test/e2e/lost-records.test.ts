@@ -6,7 +6,7 @@ import type { Evidence } from "../../runner/campaigns/index.ts";
 import type { Listing } from "../../runner/history/index.ts";
 import { eventually } from "../eventually.ts";
 import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 import { createLockedBucket, startFront, startSeaweed, writer } from "./store-servers.ts";
 
 describe("the record of a run whose runner is lost", function () {
@@ -44,7 +44,7 @@ describe("the record of a run whose runner is lost", function () {
       put(machine.folder, "mend.sh", `#!/bin/sh\nrm -f ${down}\n`, 0o755);
       machine.environment({
         store: place,
-        commands: { down: { run: ["./cut.sh"], undo: ["./mend.sh"], inForce: ["test", "-e", down] } },
+        commands: { down: { ...downCommand, run: ["./cut.sh"], undo: ["./mend.sh"], inForce: ["test", "-e", down] } },
         notify: { webhooks: { pager: { url: runner.url, secret: "0123456789abcdef0123", on: ["abort"] } } },
       });
     }

@@ -8,7 +8,7 @@ import { proposalOf } from "../../runner/campaigns/margin/propose.ts";
 import { parseRange, valuesIn } from "../../runner/campaigns/margin/range.ts";
 import { loadKinds } from "../../runner/kinds/kinds.ts";
 import { predict } from "../../runner/planning/predict.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 import { eventually, patiently } from "../eventually.ts";
 
 const kinds = await loadKinds();
@@ -46,7 +46,11 @@ describe("firedrill margin", () => {
   });
 
   it("ends with exit code 6 when the service stays down without any load", async () => {
-    service.environment({ commands: { down: { run: ["touch", "down"], undo: ["true"] } } });
+    service.environment({
+      commands: {
+        down: { ...downCommand, run: ["touch", "down", "on"], undo: ["rm", "-f", "on"], inForce: ["test", "-e", "on"] },
+      },
+    });
     writeDrill({
       slos: [{ name: "it is back", probe: "service", recoversWithin: "1s", outageUntilUndo: "expected" }],
       recovery: { timeout: "1s", stableFor: "300ms" },

@@ -143,7 +143,8 @@ describe("a name", function () {
       "env.yaml",
       `name: names
 traffic: { hosts: ['*.test'], maxRate: 500/s, maxRequests: 10000000 }
-commands: { break: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e, down] } }`,
+limits: { external: 1 }
+commands: { break: { run: [touch, down], undo: [rm, -f, down], inForce: [test, -e, down], hits: { external: [service] } } }`,
     );
     put(
       cwd,

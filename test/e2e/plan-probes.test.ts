@@ -41,7 +41,8 @@ describe("plan tries the probes", () => {
       name: "e",
       lock: { file: join(folder, "lock") },
       traffic: { hosts: ["127.0.0.1"], maxRate: "1000/s", maxRequests: 1_000_000 },
-      commands: { nothing: { run: ["true"], undo: ["true"] } },
+      commands: { nothing: { run: ["true"], undo: ["true"], inForce: ["false"], hits: { external: ["nothing"] } } },
+      limits: { external: 1 },
       ...environment,
     };
     const files = [put(folder, "d.json", JSON.stringify(drill)), "--env", put(folder, "e.json", JSON.stringify(env))];
@@ -90,7 +91,7 @@ export default defineProbe({
       "own-write": { kind: "mine", does: "write" },
     };
     const commands = {
-      nothing: { run: ["true"], undo: ["true"] },
+      nothing: { run: ["true"], undo: ["true"], inForce: ["false"], hits: { external: ["nothing"] } },
       reads: { use: "probe", readOnly: true, run: ["ls", "missing"] },
       writes: { use: "probe", run: ["touch", "written"] },
     };

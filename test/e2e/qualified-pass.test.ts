@@ -62,6 +62,8 @@ commands:
     run: [touch, off, was-off]
     undo: [rm, -f, off, unreachable]
     inForce: [sh, -c, '[ ! -e unreachable ] || exit 255; test -e off']
+    hits: { external: [service] }
+limits: { external: 1 }
 `,
     );
     drill("states", "{ kind: etcd-quorum }");

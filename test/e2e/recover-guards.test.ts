@@ -19,7 +19,13 @@ describe("stopping and recovering", function () {
       machines: ["m1", "m2"].map((name) => ({ name, zone: "a" })),
       reach: { local: {} },
       deny: { names: ["m2"] },
-      commands: { down: { run: ["touch", "down", "$names"], undo: ["rm", "-f", "down", "$names"] } },
+      commands: {
+        down: {
+          run: ["touch", "down", "$names"],
+          undo: ["rm", "-f", "down", "$names"],
+          inForce: ["test", "-e", "down"],
+        },
+      },
     };
     service.environment({ ...platform, ...unset() });
     const drill = readFileSync(at("long.json"), "utf8");

@@ -23,6 +23,14 @@ export interface SmallService {
   close(): void;
 }
 
+/** The fault that takes the service down. */
+export const downCommand = {
+  run: ["touch", "down"],
+  undo: ["rm", "-f", "down"],
+  inForce: ["test", "-e", "down"],
+  hits: { external: ["service"] },
+};
+
 export async function startSmallService(): Promise<SmallService> {
   const folder = mkdtempSync(join(tmpdir(), "firedrill-service-"));
   const posted: SmallService["posted"] = [];
@@ -38,12 +46,12 @@ export async function startSmallService(): Promise<SmallService> {
   const url = `http://127.0.0.1:${await listen(server)}/`;
   const write = (file: string, value: object): void => writeFileSync(join(folder, file), JSON.stringify(value));
   const environment = (more: object): void => {
-    const commands = { down: { run: ["touch", "down"], undo: ["rm", "-f", "down"], inForce: ["test", "-e", "down"] } };
     write("env.json", {
       name: "small",
       traffic: { hosts: ["127.0.0.1"], maxRate: "100/s", maxRequests: 900_000 },
-      commands,
+      commands: { down: downCommand },
       ...more,
+      limits: { external: 1, ...(more as { limits?: object }).limits },
     });
   };
   environment({});

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { put, textAt } from "../scratch.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 
 describe("firedrill status without --env", function () {
   this.timeout("5m");
@@ -52,7 +52,7 @@ describe("firedrill status without --env", function () {
 
   it("asks a dead run's own check whether its fault is in force, whatever the file says now", async () => {
     await killRun("env.json");
-    service.environment({ commands: { down: { run: ["true"], undo: ["true"], inForce: ["false"] } } });
+    service.environment({ commands: { down: { ...downCommand, run: ["true"], undo: ["true"], inForce: ["false"] } } });
     assert.match(await status(6), /checked just now: fault away is in force \(test -e down says yes\)/);
     rmSync(at("down"));
     assert.match(await status(6), /checked just now: fault away is no longer in force \(test -e down says no\)/);

@@ -7,7 +7,7 @@ import { eventually } from "../eventually.ts";
 import { textAt } from "../scratch.ts";
 import { dueOnce } from "./due-once.ts";
 import { collect, main, type Running } from "./firedrill.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 
 describe("ending a series of runs", function () {
   this.timeout("4m");
@@ -91,7 +91,7 @@ describe("ending a series of runs", function () {
   });
 
   it("betweenKills holds on a fresh runner that only has the schedule's state @nightly", async () => {
-    const down = { run: ["touch", "down"], undo: ["rm", "-f", "down"], hits: { role: "web" } };
+    const down = { ...downCommand, hits: { role: "web" } };
     service.environment({
       reach: { local: {} },
       machines: [{ name: "web-1", address: "127.0.0.1", zone: "a", roles: ["web"] }],
@@ -125,7 +125,7 @@ describe("ending a series of runs", function () {
 
   it("signals to a gate's whole process group don't cut its undo short, and it writes JUnit", async () => {
     const undo = ["sh", "-c", "echo >> undoing; while [ -e busy ]; do sleep 0.1; done; rm -f down"];
-    service.environment({ commands: { down: { run: ["touch", "down"], undo, inForce: ["test", "-e", "down"] } } });
+    service.environment({ commands: { down: { ...downCommand, undo } } });
     const running = startGroup(process.execPath, main, ...gate, "--junit", "junit.xml");
     await fault();
     write("busy", {});

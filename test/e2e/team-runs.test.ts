@@ -9,7 +9,7 @@ import { eventually } from "../eventually.ts";
 import { indexObject, podKill } from "../runner/history/stored-runs.ts";
 import { afterTest, put, tempFolder, textAt } from "../scratch.ts";
 import { dueOnce } from "./due-once.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 import { makeSshKeys } from "./ssh-keys.ts";
 import { putObjects, reader, startFront, startSeaweed, writer } from "./store-servers.ts";
 
@@ -89,7 +89,7 @@ describe("a team's runs", function () {
     const keys = {
       reach: { local: {} },
       machines: [{ name: "web-1", address: "127.0.0.1", zone: "a", roles: ["web"] }],
-      commands: { down: { run: ["touch", "down"], undo: ["rm", "-f", "down"], hits: { role: "web" } } },
+      commands: { down: { ...downCommand, hits: { role: "web" } } },
     };
     const slot = async (code: number): Promise<string> => {
       const runner = await machine(keys);

@@ -193,7 +193,15 @@ describe("a run whose folder store hangs", function () {
       name: "shop",
       store,
       traffic: { hosts: ["127.0.0.1"], maxRate: "50/s", maxRequests: 100_000 },
-      commands: { cut: { run: ["touch", "cut"], undo: ["rm", "-f", "cut"], inForce: ["test", "-e", "cut"] } },
+      commands: {
+        cut: {
+          run: ["touch", "cut"],
+          undo: ["rm", "-f", "cut"],
+          inForce: ["test", "-e", "cut"],
+          hits: { external: ["service"] },
+        },
+      },
+      limits: { external: 1 },
     };
     const drill = {
       ...about,

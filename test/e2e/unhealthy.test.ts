@@ -23,6 +23,7 @@ describe("a drill whose fault has a lasting side effect", function () {
           run: ["sh", "-c", "touch down; echo >> injected; rm -f cache-up"],
           undo: ["rm", "-f", "down"],
           inForce: ["test", "-e", "down"],
+          hits: { external: ["service"] },
         },
       },
       notify: { slack: { team: { url: `${service.url}slack-hook-of-the-team` } } },

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { eventually } from "../eventually.ts";
 import { put, tempFolder, textAt } from "../scratch.ts";
 import type { Running } from "./firedrill.ts";
-import { startSmallService, type SmallService } from "./small-service.ts";
+import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 
 describe("a run whose checkout is deleted", function () {
   this.timeout("5m");
@@ -28,7 +28,9 @@ describe("a run whose checkout is deleted", function () {
     script("mend", 'while [ -e "$slow" ]; do echo > "$slow.seen"; sleep 0.1; done; [ ! -e "$stuck" ] && rm -f "$down"');
     script("check", 'test -e "$down"');
     service.environment({
-      commands: { down: { run: ["bin/cut.sh"], undo: ["bin/mend.sh"], inForce: ["sh", "bin/check.sh"] } },
+      commands: {
+        down: { ...downCommand, run: ["bin/cut.sh"], undo: ["bin/mend.sh"], inForce: ["sh", "bin/check.sh"] },
+      },
       notify: { webhooks: { pager: { url: service.url, secret: "0123456789abcdef0123" } } },
       ...more,
     });
@@ -87,7 +89,9 @@ describe("a run whose checkout is deleted", function () {
   it("is undone with the copy of a data file if the checkout's folder is only emptied", async () => {
     const given = (action: string) => ["sh", "-c", `xargs ${action} < "$1"`, "sh", "data/files.txt"];
     checkOut({
-      commands: { down: { run: given("touch"), undo: given("rm -f"), inForce: ["test", "-e", at("down")] } },
+      commands: {
+        down: { ...downCommand, run: given("touch"), undo: given("rm -f"), inForce: ["test", "-e", at("down")] },
+      },
     });
     put(at("checkout"), "data/files.txt", at("down"));
     put(at("checkout"), ".git/HEAD", "");

@@ -13,6 +13,8 @@ commands:
     run: [redis-cli, -p, "${port}", shutdown, save]
     undo: [sh, -c, "test -e 0.pid || redis-server 0.conf"]
     inForce: [test, "!", -e, 0.pid]
+    hits: { external: [shard-0] }
+limits: { external: 1 }
 `;
 
 const drill = (url: string): string => `name: shard

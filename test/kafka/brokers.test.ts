@@ -24,6 +24,7 @@ function withRestart({ sshConfig }: Kafka, whileDown = "true") {
   const restart = {
     run: script(`${ssh} systemctl stop kafka; ${whileDown}; ${ssh} systemctl start kafka`),
     inForce: script(`${ssh} '! ss -ltn | grep -q :9092'`),
+    selfHealing: true,
     timeout: "2m",
   };
   return { reach: undefined, commands: { restart } };

@@ -19,7 +19,9 @@ for (const release of ["0.3.0", "0.4.0"])
         it(`is undone from its ${from}: ${name}`, async () => {
           const { one, plan, untouched, state } = await recordFault(given);
           assert.notDeepEqual(state(), untouched);
-          await (from === "record" ? one.undo({ ...plan, undo }) : one.sweep());
+          const undoing = from === "record" ? one.undo({ ...plan, undo }) : one.sweep();
+          // These commands have no check, so their undos run, but prove nothing.
+          await (given[2] && from === "record" ? assert.rejects(undoing, /nothing can verify the result/) : undoing);
           assert.deepEqual(state(), untouched);
         });
     }

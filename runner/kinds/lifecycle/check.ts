@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { ExpectedError, listed, type FaultPlan, type UndoRecord } from "../../core/index.ts";
-import type { ActiveCheck, EffectCheck, ObserveContext, PlanContext } from "../fault-context.ts";
+import type { ActiveCheck, EffectCheck, ObserveContext } from "../fault-context.ts";
 import type { Fault } from "../fault.ts";
 import { configuredFor, faultState, readPlan, readRecord, type Step, type Work } from "./steps.ts";
 
@@ -51,11 +51,11 @@ export async function checkStep(
   kind: Fault,
   work: Work,
   step: Step,
-  context: ObserveContext & Pick<PlanContext, "isResponse">,
+  context: ObserveContext,
   isUndoing = false,
 ): Promise<EffectCheck[]> {
-  const { name, hasUndo, unobservable } = configuredFor(kind, work, step, context);
-  if (!kind.isActive || unobservable !== undefined) return [];
+  const { name, hasUndo } = configuredFor(kind, work, step, context);
+  if (!kind.isActive) return [];
   const given = await kind.isActive(work.settings, { ...faultState(kind, work, step), ...context, isUndoing });
   if (kind.isSelfVerifying)
     return (given as readonly ActiveCheck[]).map(({ id, active, ...rest }) => ({ id, took: active, ...rest }));
@@ -79,6 +79,11 @@ export async function checkStep(
       ...(kind.undo && { inForce: active || partly || !hasUndo }),
     };
   });
+}
+
+/** Whether `checkRecovery` has a say about this plan. A command with an undo is verified by that undo instead. */
+export function hasOwnCheck(kind: Fault | undefined, { maySurvive }: Pick<FaultPlan, "maySurvive">): boolean {
+  return kind?.checkRecovery !== undefined && (!kind.configured || maySurvive === true);
 }
 
 /** ` on m1, m2`; empty without targets. */

@@ -67,7 +67,7 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
     objections.push(...(await objectionsIfActive(kind, work, context)));
 
   const damage = said.flatMap((one) => one.damage ?? []);
-  const { hasUndo, unobservable } = configuredFor(kind, work, steps[0], context);
+  const { hasUndo } = configuredFor(kind, work, steps[0], context);
   const released = releasedLayoutOf(kind);
   const approved = released ? released.settings?.(settings, states as Settings[]) : settings;
   const { injectMs, effectMs } = kind.timeouts ?? {};
@@ -86,7 +86,6 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
   return {
     ...(injectMs !== undefined && { waitsMs: injectMs }),
     ...(effectMs !== undefined && { effectWithinMs: effectMs }),
-    ...(unobservable !== undefined && { unobservable }),
     // Without words of its own, only its settings say how strong a fault was.
     ...(described === undefined && values !== "" && { how: values }),
     ...planned,
@@ -103,9 +102,9 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
 async function objectionsIfActive(
   kind: Fault,
   work: Work,
-  { world, clock = realClock, signal, run, isResponse }: PlanContext & Pick<ObserveContext, "signal" | "run">,
+  { world, clock = realClock, signal, run }: PlanContext & Pick<ObserveContext, "signal" | "run">,
 ): Promise<string[]> {
-  const context = { world, clock, signal, run, isResponse };
+  const context = { world, clock, signal, run };
   const { name, hasUndo } = configuredFor(kind, work, work.steps[0], context);
   // An error of a platform's client is passed on as it is, so that planning can retry or explain it.
   const runsUserCode = kind.configured !== undefined || releasedLayoutOf(kind) === undefined;

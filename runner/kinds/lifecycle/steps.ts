@@ -157,10 +157,10 @@ export function configuredFor(
   kind: Fault,
   { fault }: Work,
   step: Step | undefined,
-  { world, isResponse }: Pick<PlanContext, "world" | "isResponse">,
+  { world }: Pick<PlanContext, "world">,
 ): Configured {
   return (
-    kind.configured?.(step?.state, { fault, world, isResponse }) ?? {
+    kind.configured?.(step?.state, { fault, world }) ?? {
       name: kind.name,
       hasUndo: kind.undo !== undefined,
       endsWithinMs: undoMs(kind) / 2,

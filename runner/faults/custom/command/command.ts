@@ -2,7 +2,7 @@ import { z } from "zod";
 import { basename } from "node:path";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, type Target } from "../../../core/index.ts";
+import { advice, ExpectedError, messageOf, type Target } from "../../../core/index.ts";
 import {
   commandFor,
   commandNamed,
@@ -26,6 +26,7 @@ import {
 import { NeedsHuman, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
 import { checkEach, commandObjections, isSameCommand, runCommand, runUndo, textOf } from "../running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
+import { uncheckedCommand } from "./unchecked.ts";
 
 /** Stored in the marker of a command that was started. */
 const left = z.strictObject({
@@ -51,7 +52,8 @@ export default defineFault({
     "A drill only names the command. What it runs and how it is undone is defined under `commands` in the environment file.",
   notes: [
     "A command with `use: response`, such as a runbook, goes under the drill's `respond` instead of `faults`.",
-    "The undo gets the command's `timeout` plus 30s, which is 90s by default. A command without `undo` is not undone.",
+    "The undo gets the command's `timeout` plus 30s, which is 90s by default.",
+    "A fault's command needs `inForce`, either `undo` or `selfHealing`, and either `hits` or `$names`.",
   ],
   undoneBy: "running its undo command from the environment file",
   example: { run: "power-off", for: "2m", select: { role: "etcd", pick: 1 } },
@@ -59,10 +61,12 @@ export default defineFault({
   timeouts: { checkMs: 30_000, undoMs: (state) => (state?.timeoutMs ?? 60_000) + graceMs },
   record,
 
-  async prepare({ run }, context): Promise<State> {
+  async prepare(spec, context): Promise<State> {
+    const { run } = spec;
     const { fault, world, refuse } = context;
     const command = commandNamed({ kind: "fault", id: fault }, run, world.environment);
     const targets = givenAs(context.targets);
+    for (const why of uncheckedCommand(spec, command, world.environment)) refuse(why);
     for (const why of await commandObjections(command, targets, world)) refuse(why);
     const digest = undoDigest(command, world.environment);
     context.plan({
@@ -81,15 +85,12 @@ export default defineFault({
     };
   },
 
-  describe({ run }, { fault, targets, states, world, isResponse }) {
+  describe({ run }, { fault, targets, states, world }) {
     const command = commandNamed({ kind: "fault", id: fault }, run, world.environment);
     const { targets: given, undo } = states[0]!;
     return [
       `run ${run}${targets.length > 0 ? ` on ${targets.map(({ name }) => name).join(", ")}` : ""}`,
       `: ${textOf(command.run, given)} (${undo === "" ? "it has no undo" : `undo: ${undo}`})`,
-      targets.length > 0 || isResponse
-        ? ""
-        : "; no limit applies to it, because the environment file does not say what it hits (hits)",
       given.length > 1 && command.inForce && !takesTargets(command.inForce)
         ? "; its inForce check can't tell the targets apart, so give it $names or $ids"
         : "",
@@ -114,6 +115,23 @@ export default defineFault({
   isActive: async (_settings, context) =>
     checkEach(await context.world.commands(), recordedCommand(context), context.state.targets, context.signal),
 
+  async checkRecovery(_settings, context) {
+    const { state, targets, world, signal } = context;
+    const command = recordedCommand(context);
+    if (command.undo) return [];
+    try {
+      const checks = await checkEach(await world.commands(), command, state.targets, signal);
+      return targets.flatMap(({ id }) => {
+        const { active, says } = checks[state.targets.findIndex((one) => one.id === id)]!;
+        return active ? { id, says: `${state.command} is still in effect (${says})` } : [];
+      });
+    } catch (error) {
+      signal.throwIfAborted();
+      // A check may fail for a target that was replaced, whose record doesn't depend on the answer.
+      return targets.map(({ id }) => ({ id, says: `${state.command} may still be in effect: ${messageOf(error)}` }));
+    }
+  },
+
   async undo(_settings, context) {
     const { command: name, targets } = context.state;
     const { fault, run, world, signal, awaits } = context;
@@ -122,8 +140,9 @@ export default defineFault({
     awaits?.(`${name} is still running and can't be undone until it exits`);
     await client.ended(changeKey(run.id, fault), signal);
     awaits?.(undefined);
-    if (!command.undo) return `nothing to do, as the environment file has no undo command for ${name}`;
-    const check = { words: command.inForce ?? [], folder: command.folder ?? "." };
+    if (!command.inForce) return undoUnchecked(command, context);
+    if (!command.undo) return leaveToPlatform(command, context);
+    const check = { words: command.inForce, folder: command.folder ?? "." };
     const displaced = await displacedScript(check, snapshotOf(world.environment));
     const inputs = [{ ...check, words: command.undo }, check].map((one) =>
       replacedInputs(one, snapshotOf(world.environment)),
@@ -150,12 +169,9 @@ export default defineFault({
   pick,
   // A command may end by itself when its time is over.
   earlyEnd: "watched",
-  configured({ command: name }, { fault, world, isResponse }) {
-    const { undo, inForce, timeout } = commandNamed({ kind: "fault", id: fault }, name, world.environment);
-    const why = isResponse
-      ? `command ${name} has no inForce check`
-      : `firedrill cannot tell whether ${name} took effect: the environment file has no inForce check for it`;
-    return { name, hasUndo: undo !== undefined, unobservable: inForce ? undefined : why, endsWithinMs: timeout };
+  configured({ command: name }, { fault, world }) {
+    const { undo, timeout } = commandNamed({ kind: "fault", id: fault }, name, world.environment);
+    return { name, hasUndo: undo !== undefined, endsWithinMs: timeout };
   },
   afterUndo: async ({ world, run, fault }) => (await world.commands()).unmark(changeKey(run.id, fault)),
 
@@ -172,6 +188,31 @@ export default defineFault({
     return undo && takesTargets([...undo, ...inForce]) ? targets : [];
   },
 });
+
+/** For a run that an earlier version stored. No new run injects a command without a check. */
+async function undoUnchecked(command: CommandSettings, context: FaultContext & FaultState<State>): Promise<never> {
+  const { state, world, run, fault } = context;
+  if (command.undo) await runUndo(state.command, command, state.targets, context);
+  await (await world.commands()).unmark(changeKey(run.id, fault));
+  const done = command.undo ? `ran ${textOf(command.undo, state.targets)}` : "there is no undo to run";
+  throw new NeedsHuman(
+    `${done}, and nothing can verify the result: command ${state.command} had no inForce check. Make sure that its effect has ended, then confirm that with ${advice("status --break-lock")}`,
+  );
+}
+
+/** @throws NeedsHuman if a self-healing fault is still in force, and no run is left to wait for its end */
+async function leaveToPlatform(command: CommandSettings, context: FaultContext & FaultState<State>): Promise<string> {
+  const { state, world, signal, isRecoveryChecked } = context;
+  const said = `nothing to undo, as command ${state.command} has no undo`;
+  // A response without an undo is a repair, which is meant to last.
+  if (isRecoveryChecked || command.use === "response") return said;
+  const checks = await checkEach(await world.commands(), command, state.targets, signal);
+  const still = checks.find(({ active }) => active);
+  if (!still) return `${said}, and its effect has ended (${checks[0]!.says})`;
+  throw new NeedsHuman(
+    `command ${state.command} has no undo, and is still in effect (${still.says}). Wait until the platform has repaired it, or do that by hand, then recover the run`,
+  );
+}
 
 /** Another fault may run the command on other targets meanwhile, unless its undo would restore those too. */
 function heldBy({ command: name, targets }: State, { run, undo = run }: CommandSettings): string[] {
@@ -221,7 +262,13 @@ function pick(spec: FaultSpec & { readonly run: string }, context: PlanContext):
     const reason = `command ${spec.run} takes no targets, so it can't be rolling; pass it $names or $ids in the environment file`;
     throw ExpectedError.ofFault(spec.id, reason);
   }
+  if (hits?.external) return { targets: [...new Set(hits.external)].map(declaredTarget) };
   return { targets: hits ? machinesOrPods.pick({ id: spec.id, select: hits }, context).targets : [] };
+}
+
+function declaredTarget(name: string): Target {
+  const external = { noun: "target", id: name, inZone: 1, isDeclared: true } as const;
+  return { kind: "external", id: `target/${name}`, name, zone: "", roles: [], external };
 }
 
 function givenAs(targets: readonly Target[]): State["targets"] {

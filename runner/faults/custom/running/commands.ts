@@ -104,7 +104,7 @@ export async function runUndo(
  * One answer of `inForce` for each target, or one if there are no targets. A single answer can't do, since
  * an effect needs "all" and an undo "none".
  *
- * @throws Error when the check answers neither yes nor no
+ * @throws Error when the check answers neither yes nor no, or an earlier version ran the command without one
  */
 export async function checkEach(
   client: CommandsClient,
@@ -113,7 +113,7 @@ export async function checkEach(
   signal: AbortSignal,
 ): Promise<{ active: boolean; says: string }[]> {
   const { inForce } = command;
-  if (!inForce) return [];
+  if (!inForce) throw new Error("the command has no inForce check");
   const ask = async (some: Given) => ({
     ...(await client.run(asOwn(command, inForce, some), { signal })),
     text: textOf(inForce, some),

@@ -1,13 +1,14 @@
 /** A plugin's fault in a run: its definition, with processes, a marker and a copy of the code around it. */
 import {
   DeadlineExceeded,
+  durationKeyOf,
   messageOf,
   seesProcesses,
   startTimeOf,
   type FaultPlan,
   type UndoRecord,
 } from "../../../core/index.ts";
-import type { Kind } from "../../../../scenarios/schema.ts";
+import type { FaultSpec, Kind } from "../../../../scenarios/schema.ts";
 import type { World } from "../../../platform/index.ts";
 import type { FaultState, MissingTarget, ObserveContext } from "../../fault-context.ts";
 import type { Fault, FaultHost } from "../../fault.ts";
@@ -122,6 +123,11 @@ export function pluginFault(
     return Promise.all(found);
   }
 
+  function endless(spec: FaultSpec): string[] {
+    const key = durationKeyOf(spec);
+    return key ? [`plugin ${name} has no undo, so nothing could end it on time; remove "${key}" from the drill`] : [];
+  }
+
   const host: FaultHost = {
     inject,
     async plan(spec, { world }, next) {
@@ -129,7 +135,7 @@ export function pluginFault(
       const settings = running(world, spec.id).remote.secrets.sealSettings(settingsAmong(spec, kind.schema.shape));
       const plan = await next({ ...spec, ...settings });
       // It isn't known what a plugin's kill leaves of its targets.
-      if (!plan.undo) return { ...plan, maySurvive: true };
+      if (!plan.undo) return { ...plan, maySurvive: true, objections: [...plan.objections, ...endless(spec)] };
       return {
         ...plan,
         undo: { ...plan.undo, plugin: { digest, undoMs: undoMs(kind), undoneBy: description.undoneBy } },

@@ -3,10 +3,12 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { inOwnFolder } from "../../../../runner/environment/command-settings.ts";
 import command from "../../../../runner/faults/custom/command/command.ts";
+import { emptyFault, targetPolicyRefusals } from "../../../../runner/planning/target-policy.ts";
 import { markedIn } from "../../../../runner/undoing/index.ts";
 import { sampleEnvironment } from "../../sample-platform.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
 import { injected, planned, underTest, type UnderTest } from "../fault-under-test.ts";
+import { sampleCommands } from "./fake-commands.ts";
 import { scratchFolder } from "../../scratch.ts";
 
 /** On a platform whose environment file names these commands. */
@@ -108,7 +110,6 @@ describe("command", () => {
       [["peer-1", undefined]],
     );
     assert.match(plan.says, /^run a on peer-1: x \(it has no undo\)$/);
-    assert.match(plan.unobservable!, /cannot tell whether a took effect: the environment file has no inForce/);
     const pods = await named({ a: { run: ["x"], hits: { namespace: "shop", owner: "statefulset/db" } } }).plan({
       run: "a",
     });
@@ -118,10 +119,68 @@ describe("command", () => {
     );
   });
 
-  it("says that its targets are unknown if nothing declares them", async () => {
-    const plan = await named({ a: { run: ["x"] } }).plan({ run: "a" });
-    assert.deepEqual(plan.targets, []);
-    assert.match(plan.says, /no limit applies to it, because the environment file does not say what it hits \(hits\)/);
+  describe("that firedrill couldn't limit, verify or end", () => {
+    const sound = { run: ["x"], undo: ["y"], inForce: ["x", "is-off", "flag"], hits: { external: ["flag"] } };
+    const selfHealing = { undo: undefined, selfHealing: true };
+    const objections = async (keys: object, spec: object = {}) =>
+      (await named({ a: { ...sound, ...keys } }).plan({ run: "a", ...spec })).objections;
+
+    for (const [what, keys, spec, line] of [
+      ["no check", { inForce: undefined }, {}, /has no check.* commands\.a .*\n {2}inForce: \[/],
+      ["no undo", { undo: undefined }, {}, /has no undo.*\n {2}undo: \[.*\n.*\n {2}selfHealing: true$/],
+      ["a duration, and no undo", { undo: undefined }, { for: 5_000 }, /on time; remove "for".*\n {2}undo: \[/],
+      ["a duration, and heals itself", selfHealing, { for: 5_000 }, /on time; remove "for".* replace selfHealing/],
+      ["no check, and heals itself", { ...selfHealing, inForce: undefined }, {}, /has no check/],
+      ["no targets", { hits: undefined }, {}, /\n {2}hits: \{ names.*\n.*\n {2}hits: \{ external: \[a\] \}/],
+    ] as const)
+      it(`is refused with the line to add if it has ${what}`, async () => {
+        const found = await objections(keys, spec);
+        assert.equal(found.length, 1);
+        assert.match(String(found[0]), line);
+      });
+
+    it("is accepted with those lines", async () => {
+      assert.deepEqual([await objections({}, { for: 5_000 }), await objections(selfHealing)], [[], []]);
+    });
+  });
+
+  it("counts what is neither a machine nor a pod as an external target, which deny protects", async () => {
+    const commands = {
+      a: { run: ["x"], undo: ["y"], inForce: ["x", "is-off", "flag"], hits: { external: ["payments-flag"] } },
+    };
+    const plan = await named(commands).plan({ run: "a" });
+    assert.deepEqual(
+      plan.targets.map(({ kind, name }) => [kind, name]),
+      [["external", "payments-flag"]],
+    );
+    const refusals = (policy: Record<string, unknown>) =>
+      targetPolicyRefusals({ ...emptyFault, ...plan }, sampleEnvironment(policy), {
+        instances: [],
+        groups: [],
+      } as never);
+    assert.deepEqual(refusals({ optIn: { tags: { drills: "allowed" } } }), []);
+    assert.match(refusals({ deny: { names: ["payments-*"] } }).join(), /payments-flag, .*deny/);
+  });
+
+  it("doesn't call a self-healing fault undone while it is in force and no run waits for its end", async () => {
+    const { run, inForce } = sampleCommands["power-off"];
+    const aws = new FakeAws();
+    const environment = sampleEnvironment({ commands: { "power-off": { run, inForce, selfHealing: true } } });
+    const one = underTest(command, aws, { ...aws.world(), environment });
+    const plan = await one.plan(power);
+    await one.inject(plan);
+    await assert.rejects(one.undo(plan), { name: "NeedsHuman", message: /has no undo, and is still in effect/ });
+    aws.commands.off.clear();
+    assert.match(await one.undo(plan), /^nothing to undo.*, and its effect has ended/);
+  });
+
+  it("runs the undo of an earlier version's command that has no check, and doesn't call it verified", async () => {
+    const { run, undo } = sampleCommands["power-off"];
+    const one = named({ "power-off": { run, undo } });
+    const plan = await one.plan(power);
+    await one.inject(plan);
+    await assert.rejects(one.undo(plan), { name: "NeedsHuman", message: /^ran .* on i-2 i-3, and nothing can verify/ });
+    assert.deepEqual([[...one.aws.commands.off], [...one.aws.commands.marked]], [[], []]);
   });
 
   const refused: [name: string, commands: object, spec: Record<string, unknown>, says: RegExp][] = [
@@ -168,7 +227,7 @@ describe("command", () => {
     const aws = new FakeAws();
     const world = { ...aws.world(), environment: { ...sampleEnvironment(), commands } };
     const { objections } = await underTest(command, aws, world).plan({ run: "a" });
-    assert.match(objections.join(), /^pipe\.sh can't be hashed/);
+    assert.match(objections.join(), /pipe\.sh can't be hashed/);
   });
 
   it("runs no undo that differs from the recorded one, whether the file was edited or the journal forged", async () => {
