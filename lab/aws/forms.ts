@@ -1,5 +1,6 @@
 import type { Action } from "./protocol/action.ts";
 import { AwsError, jsonError, renderError } from "./protocol/errors.ts";
+import { checkListLimits } from "./protocol/list-limits.ts";
 import type { Params } from "./protocol/params.ts";
 import { renderXml, type XmlObject } from "./protocol/xml.ts";
 import { services, type FormService, type Service } from "./services.ts";
@@ -35,6 +36,7 @@ export function checkParameters(action: Action, params: Params): void {
   const known = [...action.parameters, ...(action.accepted ?? []), ...everywhere];
   const unknown = params.names().find((name) => !known.includes(name) && !name.startsWith("X-Amz-"));
   if (unknown !== undefined) throw new AwsError("UnknownParameter", `The parameter ${unknown} is not recognized`);
+  checkListLimits(action.limits, params);
 }
 
 export function renderAnswer(service: Service, action: string, result: XmlObject, requestId: string): string {

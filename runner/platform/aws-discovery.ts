@@ -10,7 +10,7 @@ import {
   type Inventory,
   type Volume,
 } from "../core/index.ts";
-import { codeOf, type Ec2Instance } from "./aws/index.ts";
+import { codeOf, listLimits, type Ec2Instance } from "./aws/index.ts";
 import type { World } from "./world.ts";
 
 type Patterns = Readonly<Record<string, string>>;
@@ -32,8 +32,8 @@ export interface Focus {
 export const wholeScope: Focus = { instanceTags: [{}], groupSelects: [{ tags: {} }] };
 
 const groupTag = "aws:autoscaling:groupName";
-/** EC2's limit. */
-const idsPerCall = 200;
+/** The client splits longer lists. This only tells when another query takes fewer calls. */
+const idsPerCall = listLimits["ec2 filter values"];
 /** One listing is cheaper than more filtered ones than this. */
 const maxQueries = 3;
 /** Up to this size, one call for everything costs least, and sees a new machine before a filter on its tags would. */

@@ -1,7 +1,7 @@
 import { advice, jsonOf, pauseMs, type Clock } from "../core/index.ts";
 import { z } from "zod";
 import type { FaultContext, InjectContext, TaggedResource, PlanContext } from "../kinds/index.ts";
-import { codeOf } from "../platform/index.ts";
+import { codeOf, listLimits } from "../platform/index.ts";
 
 type Tags = Readonly<Record<string, string>>;
 
@@ -39,9 +39,9 @@ const noteSchema = z.strictObject({
 });
 type Note = z.output<typeof noteSchema>;
 
-/** AWS's limits: characters per tag value, tags per resource. */
+/** AWS's limit, in characters. */
 const longestValue = 256;
-const mostTags = 50;
+const mostTags = listLimits["tags of a resource"];
 
 export type TagContext = Pick<InjectContext, "run" | "clock" | "kind" | "world">;
 
@@ -249,21 +249,22 @@ export async function onceVisible<T>(clock: Clock, signal: AbortSignal, call: ()
 /**
  * Polls until the condition is true.
  *
+ * @param otherwise what is amiss; undefined while nothing is known to be
  * @throws the reason of the signal or of a stopping run; an Error with `otherwise` after `forMs`
  */
 export async function waitUntil(
   { clock, signal, stopping, awaits }: Pick<FaultContext, "clock" | "signal" | "stopping" | "awaits">,
   forMs: number,
-  otherwise: string | (() => string),
+  otherwise: string | (() => string | undefined),
   isSo: () => Promise<boolean>,
 ): Promise<void> {
   const sinceMs = clock.now();
-  const says = (): string => (typeof otherwise === "string" ? otherwise : otherwise());
+  const says = (): string | undefined => (typeof otherwise === "string" ? otherwise : otherwise());
   let said = says();
   awaits?.(said);
   while (!(await isSo())) {
     stopping?.throwIfAborted();
-    if (clock.now() - sinceMs >= forMs) throw new Error(says());
+    if (clock.now() - sinceMs >= forMs) throw new Error(says() ?? "the platform has not confirmed the result in time");
     if (says() !== said) awaits?.((said = says()));
     await clock.sleep(pauseMs(sinceMs, clock), signal);
   }

@@ -170,7 +170,7 @@ export function changedResources<
     noRoom: (live: Ref & Pick<Live, "tags">, values: object, { world }: Pick<PlanContext, "world">) =>
       noRoomFor(nameOf(live), live.tags, pick(stored, values), world.environment.name),
 
-    /** Saves the tags in the record, then writes them, with one call for equal tags. @returns the saved state */
+    /** Saves the tags in the record, then writes them, equal tags together. @returns the saved state */
     async mark<State extends Listing>(state: State, context: MarkingContext<State>): Promise<State> {
       const client = await resource.client(context.world);
       const entries = entriesOf(state).map((entry) => ({

@@ -255,8 +255,8 @@ export interface Restoring<T> {
    * @returns what was done; undefined when it could not be done just now
    */
   restore(resource: T, looks: "ours" | "as before"): Promise<string | undefined>;
-  /** The message if it was not restored. */
-  readonly otherwise: string | (() => string);
+  /** The message about those that were last seen changed; it is never asked about others. */
+  otherwise(resources: readonly T[]): string;
   /** How long each must be reported as restored, if the call only starts the restoration. */
   readonly steadyMs?: number;
 }
@@ -282,8 +282,13 @@ export async function restoreAll<T>(
   const restored = new Map<T, number>();
   const startMs = clock.now();
   let settledMs: number | undefined;
-  await waitUntil(context, lateMs, otherwise, async () => {
-    const standings = await look();
+  let standings: readonly Standing[] = [];
+  const unrestored = (): string | undefined => {
+    const seen = resources.filter((_resource, index) => standings[index] === "ours" || standings[index] === "between");
+    return seen.length === 0 ? undefined : otherwise(seen);
+  };
+  await waitUntil(context, lateMs, unrestored, async () => {
+    standings = await look();
     for (const [index, resource] of resources.entries())
       for (const step of stepsOf(resource))
         if (typeof standings[index] === "object") progress?.done(step);

@@ -1,6 +1,6 @@
 import type { Cloud } from "../cloud.ts";
 import type { Actions } from "../protocol/action.ts";
-import { validationError } from "../protocol/errors.ts";
+import { AwsError, validationError } from "../protocol/errors.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import type { Group } from "../state.ts";
@@ -10,6 +10,8 @@ interface GroupTag {
   readonly value: string;
   readonly propagateAtLaunch: boolean;
 }
+
+const mostTags = 50;
 
 function readGroupTags(params: Params): GroupTag[] {
   return params.list("Tags").map((tag) => {
@@ -39,10 +41,18 @@ function groupOf(cloud: Cloud, tag: Params): Group {
 export const groupTagActions: Actions = {
   CreateOrUpdateTags: {
     parameters: ["Tags"],
+    limits: { Tags: 25 },
     run(cloud, params) {
       params.requireList("Tags");
       const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
-      readGroupTags(params).forEach(({ key, value, propagateAtLaunch }, index) => {
+      const tags = readGroupTags(params);
+      for (const group of new Set(groups)) {
+        const added = tags.filter((_tag, index) => groups[index] === group).map(({ key }) => key);
+        const own = [...group.tags.keys()].filter((key) => !key.startsWith("aws:"));
+        if (new Set([...own, ...added]).size > mostTags)
+          throw new AwsError("LimitExceeded", `Tag limit of ${mostTags} exceeded for group ${group.name}`);
+      }
+      tags.forEach(({ key, value, propagateAtLaunch }, index) => {
         groups[index]!.tags.set(key, { value, propagateAtLaunch });
       });
       return {};
@@ -51,6 +61,7 @@ export const groupTagActions: Actions = {
 
   DeleteTags: {
     parameters: ["Tags"],
+    limits: { Tags: 25 },
     run(cloud, params) {
       const groups = params.list("Tags").map((tag) => groupOf(cloud, tag));
       readGroupTags(params).forEach(({ key }, index) => groups[index]!.tags.delete(key));

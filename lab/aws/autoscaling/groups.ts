@@ -4,6 +4,7 @@ import { templateData, templateNamed } from "../ec2/launch-templates.ts";
 import { checkLaunchable } from "../ec2/launch.ts";
 import { pageOf, type Actions } from "../protocol/action.ts";
 import { AwsError, validationError } from "../protocol/errors.ts";
+import { checkListLimits } from "../protocol/list-limits.ts";
 import type { Params } from "../protocol/params.ts";
 import type { XmlObject } from "../protocol/xml.ts";
 import { isDenied, mayLaunchWith } from "../rights.ts";
@@ -217,6 +218,10 @@ export const groupActions: Actions = {
     parameters: ["AutoScalingGroupNames", "Filters", "MaxRecords", "NextToken"],
     run(cloud, params) {
       const names = params.strings("AutoScalingGroupNames");
+      const pageSize = params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50;
+      // MaxRecords raises the limit on names.
+      checkListLimits({ AutoScalingGroupNames: Math.max(50, pageSize) }, params);
+      for (const filter of params.list("Filters")) checkListLimits({ Values: 5 }, filter);
       const groups = [...cloud.state.groups.values()]
         .filter((group) => names.length === 0 || names.includes(group.name))
         .filter(({ tags }) =>
@@ -227,12 +232,7 @@ export const groupActions: Actions = {
           }),
         )
         .sort((a, b) => (a.name < b.name ? -1 : 1));
-      const page = pageOf(
-        groups,
-        (group) => group.name,
-        params.integer("MaxRecords", { min: 1, max: 100 }) ?? 50,
-        params.string("NextToken"),
-      );
+      const page = pageOf(groups, (group) => group.name, pageSize, params.string("NextToken"));
       return { AutoScalingGroups: page.items.map((group) => groupView(cloud, group)), NextToken: page.nextToken };
     },
   },

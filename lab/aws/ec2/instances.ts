@@ -94,6 +94,7 @@ export const instanceActions: Actions = {
 
   TerminateInstances: {
     parameters: ["InstanceId", "SkipOsShutdown"],
+    limits: { InstanceId: 1_000 },
     // Force applies to instances that don't shut down in time, and the lab forces those anyway.
     accepted: ["Force"],
     run(cloud, params) {
@@ -110,6 +111,7 @@ export const instanceActions: Actions = {
 
   StopInstances: {
     parameters: ["InstanceId", "SkipOsShutdown"],
+    limits: { InstanceId: 1_000 },
     accepted: ["Force"],
     run(cloud, params) {
       params.requireList("InstanceId");
@@ -126,6 +128,7 @@ export const instanceActions: Actions = {
 
   StartInstances: {
     parameters: ["InstanceId"],
+    limits: { InstanceId: 1_000 },
     run(cloud, params, caller) {
       params.requireList("InstanceId");
       const instances = instancesNamed(cloud, params.strings("InstanceId"));
@@ -146,6 +149,7 @@ export const instanceActions: Actions = {
 
   RebootInstances: {
     parameters: ["InstanceId"],
+    limits: { InstanceId: 1_000 },
     run(cloud, params) {
       params.requireList("InstanceId");
       const instances = instancesNamed(cloud, params.strings("InstanceId"));

@@ -34,7 +34,14 @@ export function readTagSpecifications(params: Params, resourceType: string, name
     const type = specification.required("ResourceType");
     if (type === resourceType) for (const [key, value] of readTags(specification)) tags.set(key, value);
   }
+  checkTagCount(tags.keys(), resourceType);
   return tags;
+}
+
+/** AWS's own tags don't count. */
+function checkTagCount(keys: Iterable<string>, resource: string): void {
+  if ([...new Set(keys)].filter((key) => !key.startsWith("aws:")).length > mostTags)
+    throw new AwsError("TagLimitExceeded", `Tag limit of ${mostTags} exceeded for resource ${resource}`);
 }
 
 const notFound: Readonly<Record<string, readonly [string, string]>> = {
@@ -82,15 +89,12 @@ function resourcesNamed(cloud: Cloud, params: Params): Tagged[] {
 export const tagActions: Actions = {
   CreateTags: {
     parameters: ["ResourceId", "Tag"],
+    limits: { ResourceId: 1_000 },
     run(cloud, params) {
       const resources = resourcesNamed(cloud, params);
       params.requireList("Tag");
       const tags = readTags(params);
-      for (const resource of resources) {
-        if (new Set([...resource.tags.keys(), ...tags.map(([key]) => key)]).size > mostTags) {
-          throw new AwsError("TagLimitExceeded", `Tag limit of ${mostTags} exceeded for resource ${resource.id}`);
-        }
-      }
+      for (const { id, tags: own } of resources) checkTagCount([...own.keys(), ...tags.map(([key]) => key)], id);
       for (const resource of resources) for (const [key, value] of tags) resource.tags.set(key, value);
       return { return: true };
     },
@@ -98,6 +102,7 @@ export const tagActions: Actions = {
 
   DeleteTags: {
     parameters: ["ResourceId", "Tag"],
+    limits: { ResourceId: 1_000, Tag: 1_000 },
     run(cloud, params) {
       for (const { tags } of resourcesNamed(cloud, params)) {
         // Without a list of tags all of the user's own go; with a value given, only a tag that has it.

@@ -29,6 +29,7 @@ const balancingTagActions: Actions = {
 
   DescribeTags: {
     parameters: ["ResourceArns"],
+    limits: { ResourceArns: 20 },
     run: (cloud, params) => ({
       TagDescriptions: params
         .strings("ResourceArns")

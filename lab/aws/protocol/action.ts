@@ -1,6 +1,7 @@
 import type { Caller, Cloud } from "../cloud.ts";
 import { findable } from "../replica.ts";
 import { AwsError, invalidParameterValue } from "./errors.ts";
+import type { ListLimits } from "./list-limits.ts";
 import type { Params } from "./params.ts";
 import type { XmlObject } from "./xml.ts";
 
@@ -11,6 +12,7 @@ import type { XmlObject } from "./xml.ts";
 export interface Action {
   readonly parameters: readonly string[];
   readonly accepted?: readonly string[];
+  readonly limits?: ListLimits;
   /**
    * The rights that a call needs on top of the one with its own name, such as `iam:PassRole` for an instance profile.
    */
@@ -66,6 +68,7 @@ export function ec2Page<Item>(
 
 export type FilterTable<Item> = Readonly<Record<string, (item: Item) => readonly (string | undefined)[]>>;
 
+const mostFilters = 50;
 const mostValues = 200;
 
 /** All filters must match, each with one of its values. `*` and `?` are wildcards unless escaped with a backslash. */
@@ -75,6 +78,11 @@ export function ec2Filter<Item>(
   tagsOf?: (item: Item) => ReadonlyMap<string, string>,
 ): (item: Item) => boolean {
   const filters = params.list("Filter");
+  if (filters.length > mostFilters)
+    throw new AwsError(
+      "FilterLimitExceeded",
+      `The maximum number of filters specified on a single call is ${mostFilters}`,
+    );
   if (filters.reduce((sum, filter) => sum + filter.strings("Value").length, 0) > mostValues) {
     throw new AwsError(
       "FilterLimitExceeded",

@@ -6,6 +6,7 @@ import type {
 import type { Group } from "../../core/index.ts";
 import { codeOf } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
+import { batchesOf } from "./list-limits.ts";
 import { allPages, openService, tagList, tagsOf, type AwsHooks } from "./sdk.ts";
 
 export interface Activity {
@@ -51,9 +52,8 @@ interface GroupQuery {
 
 export type AutoScalingClient = Awaited<ReturnType<typeof connectAutoScaling>>;
 
-/** The service's limits: groups per response, and names per request. */
+/** The most records that the service returns in one response. */
 const pageSize = 100;
-const mostNames = 50;
 
 export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks) {
   const sdk = await import("@aws-sdk/client-auto-scaling");
@@ -68,25 +68,25 @@ export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks) {
   const onTags =
     (Command: typeof sdk.CreateOrUpdateTagsCommand | typeof sdk.DeleteTagsCommand) =>
     async (groups: readonly string[], tags: Readonly<Record<string, string>>, signal?: AbortSignal): Promise<void> => {
-      const Tags = groups.flatMap((ResourceId) =>
-        tagList(tags).map((tag) => ({
-          ResourceId,
-          ResourceType: "auto-scaling-group",
-          ...tag,
-          PropagateAtLaunch: false,
-        })),
-      );
-      await send(new Command({ Tags }), signal);
+      const each = tagList(tags).map((tag) => ({
+        ...tag,
+        ResourceType: "auto-scaling-group",
+        PropagateAtLaunch: false,
+      }));
+      // A sweep needs all of a group's tags, so a failure between two calls must not leave a group with only some.
+      for (const part of batchesOf("autoscaling tags", each))
+        for (const some of batchesOf("autoscaling tags", groups, { weight: part.length })) {
+          const Tags = some.flatMap((ResourceId) => part.map((tag) => ({ ResourceId, ...tag })));
+          await send(new Command({ Tags }), signal);
+        }
     };
   return {
     async groups({ names, tags = {}, signal }: GroupQuery = {}): Promise<Omit<Group, "roles">[]> {
       const found: Omit<Group, "roles">[] = [];
-      for (let from = 0; from < (names?.length ?? 1); from += mostNames) {
-        const input = {
-          AutoScalingGroupNames: names?.slice(from, from + mostNames),
-          MaxRecords: pageSize,
-          ...filtersOf(tags),
-        };
+      for (const AutoScalingGroupNames of names
+        ? batchesOf("autoscaling group names", [...new Set(names)])
+        : [undefined]) {
+        const input = { AutoScalingGroupNames, MaxRecords: pageSize, ...filtersOf(tags) };
         const some = await allPages(async (NextToken) => {
           const page = await send(new sdk.DescribeAutoScalingGroupsCommand({ ...input, NextToken }), signal);
           return [page.AutoScalingGroups?.map(toGroup) ?? [], page.NextToken];
@@ -131,7 +131,7 @@ export async function connectAutoScaling(aws: AwsEnvironment, hooks: AwsHooks) {
     },
     suspend: onProcesses(sdk.SuspendProcessesCommand),
     resume: onProcesses(sdk.ResumeProcessesCommand),
-    /** Sets tags on several groups at once; launches don't inherit them. */
+    /** Sets tags on groups; launches don't inherit them. If it fails, some groups may have them. */
     tag: onTags(sdk.CreateOrUpdateTagsCommand),
     untag: onTags(sdk.DeleteTagsCommand),
     async setLaunchTemplate(group: string, { id, version }: { id: string; version: string }, signal?: AbortSignal) {

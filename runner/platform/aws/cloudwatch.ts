@@ -8,6 +8,7 @@ import type {
 import { messageOf } from "../../core/index.ts";
 import { codeOf, isDenied } from "./api.ts";
 import type { AwsEnvironment } from "./link.ts";
+import { batchesOf } from "./list-limits.ts";
 import { allPages, openService, type AwsHooks } from "./sdk.ts";
 import type { Point, TimeRange } from "../monitoring/index.ts";
 import { QueryRefused } from "../network.ts";
@@ -59,7 +60,8 @@ export interface CloudWatchClient {
   close(): void;
 }
 
-const mostNamesPerCall = 100;
+/** The most alarms that the service returns in one response. */
+const pageSize = 100;
 
 const unitsMs: Readonly<Record<string, number>> = { minute: 60_000, hour: 3_600_000, day: 86_400_000 };
 
@@ -108,14 +110,12 @@ export async function connectCloudWatch(aws: AwsEnvironment, hooks: AwsHooks): P
     },
     async alarms(names, signal) {
       const found: Alarm[] = [];
-      for (let at = 0; at < names.length; at += mostNamesPerCall) {
-        const AlarmNames = names.slice(at, at + mostNamesPerCall);
+      for (const AlarmNames of batchesOf("cloudwatch alarm names", names))
         found.push(...(await allAlarms((NextToken) => describeAllTypes({ AlarmNames, NextToken }, signal))));
-      }
       return found;
     },
     async alarmNames(signal) {
-      const page = await describeAllTypes({ MaxRecords: mostNamesPerCall }, signal).catch(rethrow);
+      const page = await describeAllTypes({ MaxRecords: pageSize }, signal).catch(rethrow);
       return alarmsIn(page).map(({ name }) => name);
     },
     childrenOf: async (ChildrenOfAlarmName, signal) =>

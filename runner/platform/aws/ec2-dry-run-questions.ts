@@ -1,6 +1,7 @@
 import type { Instance, InstanceBlockDeviceMapping, LaunchTemplate, NetworkAcl } from "@aws-sdk/client-ec2";
 import { isLook } from "./api.ts";
 import type { Ec2Connection } from "./ec2-connection.ts";
+import { batchesOf, type SplitList } from "./list-limits.ts";
 
 export interface Launch {
   readonly template: { readonly id: string; readonly version: string };
@@ -199,7 +200,7 @@ export function questionsAbout(action: string, sdk: Sdk, examples: Examples): re
   if (!Command) return [];
   if (isLook(action)) return [new Command({ DryRun })];
   return action.endsWith("Instances")
-    ? aboutAll(examples.instances, (InstanceIds) => new Command({ DryRun, InstanceIds }))
+    ? aboutAll("ec2 instances", examples.instances, (InstanceIds) => new Command({ DryRun, InstanceIds }))
     : [];
 }
 
@@ -227,8 +228,13 @@ function about<T>(thing: T | undefined, question: (thing: T) => object): readonl
   return thing === undefined ? [] : [question(thing)];
 }
 
-function aboutAll(instances: readonly Instance[], question: (ids: string[]) => object): readonly object[] {
-  return instances.length === 0 ? [] : [question(instances.map(({ InstanceId }) => InstanceId!))];
+function aboutAll(
+  list: SplitList,
+  instances: readonly Instance[],
+  question: (ids: string[]) => object,
+): readonly object[] {
+  const ids = instances.map(({ InstanceId }) => InstanceId!);
+  return batchesOf(list, ids).map(question);
 }
 
 function aboutTagged(
@@ -236,7 +242,7 @@ function aboutTagged(
   question: (ids: string[]) => object,
 ): readonly object[] {
   return [
-    ...aboutAll(instances, question),
+    ...aboutAll("ec2 resources to tag", instances, question),
     ...(tagsVolumes ? aboutVolumes(instances, (volume) => question([volume])) : []),
   ];
 }

@@ -2,6 +2,7 @@ import { createRequire } from "node:module";
 import type { Instance as SdkInstance, Volume as SdkVolume } from "@aws-sdk/client-ec2";
 import type { Instance, Volume } from "../../core/index.ts";
 import type { AwsEnvironment } from "./link.ts";
+import { batchesOf, listLimits } from "./list-limits.ts";
 import { allPages, tagList, tagsOf, type AwsCommand, type AwsHooks, type Service } from "./sdk.ts";
 import { openWithSendOnce, type SendOnceService } from "./send-once.ts";
 import type { Ec2Connection, FilterMap, Tags } from "./ec2-connection.ts";
@@ -42,9 +43,6 @@ interface Chosen {
   readonly signal?: AbortSignal;
 }
 
-/** How many values the filters of one call may have: EC2's own limit. */
-const mostValues = 200;
-
 export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<Ec2Client> {
   // In a checkout it is a megabyte of CommonJS, which `import` would parse a second time only to find out what it is.
   const sdk = import.meta.url.endsWith(".ts")
@@ -69,10 +67,20 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceServ
     return [...found.values()];
   };
   const connection = { ...service, sdk, describe };
-  const onInstances =
-    (Command: new (input: { InstanceIds: string[] }) => AwsCommand, sender = send) =>
-    async (ids: readonly string[], { signal }: { signal?: AbortSignal } = {}): Promise<void> =>
-      void (await sender(new Command({ InstanceIds: [...ids] }), signal));
+  const onInstances = async (
+    ids: readonly string[],
+    call: (InstanceIds: string[]) => Promise<unknown>,
+  ): Promise<void> => {
+    for (const batch of batchesOf("ec2 instances", ids)) await call(batch);
+  };
+  const onTags =
+    (Command: new (input: { Resources: string[]; Tags: ReturnType<typeof tagList> }) => AwsCommand) =>
+    async (ids: readonly string[], tags: Tags, signal?: AbortSignal): Promise<void> => {
+      // Without any tags, DeleteTags would delete all of them.
+      if (Object.keys(tags).length === 0) return;
+      for (const Resources of batchesOf("ec2 resources to tag", ids))
+        await send(new Command({ Resources, Tags: tagList(tags) }), signal);
+    };
   return {
     ...networkCalls(connection),
     ...launchTemplateCalls(connection),
@@ -104,8 +112,12 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceServ
       ids: readonly string[],
       signal?: AbortSignal,
     ): Promise<ReadonlyMap<string, string | undefined>> {
-      const { VolumeStatuses = [] } = await send(new sdk.DescribeVolumeStatusCommand({ VolumeIds: [...ids] }), signal);
-      return new Map(VolumeStatuses.map(({ VolumeId = "", VolumeStatus }) => [VolumeId, VolumeStatus?.Status]));
+      const statuses = new Map<string, string | undefined>();
+      for (const VolumeIds of batchesOf("ec2 volume statuses", ids)) {
+        const { VolumeStatuses = [] } = await send(new sdk.DescribeVolumeStatusCommand({ VolumeIds }), signal);
+        for (const { VolumeId = "", VolumeStatus } of VolumeStatuses) statuses.set(VolumeId, VolumeStatus?.Status);
+      }
+      return statuses;
     },
     /**
      * Terminates instances as in a crash, or after the operating system has shut down.
@@ -116,34 +128,41 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceServ
       ids: readonly string[],
       { shutdown = false, signal }: { shutdown?: boolean; signal?: AbortSignal } = {},
     ): Promise<readonly string[]> {
-      if (ids.length === 0) return [];
-      const input = { InstanceIds: [...ids], ...(shutdown ? {} : { SkipOsShutdown: true }) };
-      const { TerminatingInstances = [], $metadata } = await send(new sdk.TerminateInstancesCommand(input), signal);
-      // If the call was retried, the first attempt may already have started the termination.
-      if ($metadata.attempts !== 1) return [];
-      return TerminatingInstances.flatMap(({ InstanceId, PreviousState }) =>
-        InstanceId && ["shutting-down", "terminated"].includes(PreviousState?.Name ?? "") ? [InstanceId] : [],
-      );
+      const before: string[] = [];
+      await onInstances(ids, async (InstanceIds) => {
+        const input = { InstanceIds, ...(shutdown ? {} : { SkipOsShutdown: true }) };
+        const { TerminatingInstances = [], $metadata } = await send(new sdk.TerminateInstancesCommand(input), signal);
+        // If the call was retried, the first attempt may already have started the termination.
+        if ($metadata.attempts !== 1) return;
+        for (const { InstanceId, PreviousState } of TerminatingInstances)
+          if (InstanceId && ["shutting-down", "terminated"].includes(PreviousState?.Name ?? ""))
+            before.push(InstanceId);
+      });
+      return before;
     },
     /** Stops instances after the operating system has shut down, or as in a power cut. */
-    async stop(ids: readonly string[], { shutdown = true, signal }: { shutdown?: boolean; signal?: AbortSignal } = {}) {
-      const input = { InstanceIds: [...ids], ...(shutdown ? {} : { SkipOsShutdown: true }) };
-      await send(new sdk.StopInstancesCommand(input), signal);
-    },
-    start: onInstances(sdk.StartInstancesCommand),
+    stop: (ids: readonly string[], { shutdown = true, signal }: { shutdown?: boolean; signal?: AbortSignal } = {}) =>
+      onInstances(ids, (InstanceIds) =>
+        send(new sdk.StopInstancesCommand({ InstanceIds, ...(shutdown ? {} : { SkipOsShutdown: true }) }), signal),
+      ),
+    start: (ids: readonly string[], { signal }: { signal?: AbortSignal } = {}) =>
+      onInstances(ids, (InstanceIds) => send(new sdk.StartInstancesCommand({ InstanceIds }), signal)),
     /** The system restarts, while EC2 keeps reporting the instance as running. */
-    reboot: onInstances(sdk.RebootInstancesCommand, service.sendOnce),
+    reboot: (ids: readonly string[], { signal }: { signal?: AbortSignal } = {}) =>
+      onInstances(ids, (InstanceIds) => service.sendOnce(new sdk.RebootInstancesCommand({ InstanceIds }), signal)),
     async isProtected(InstanceId: string, by: Protection, signal?: AbortSignal): Promise<boolean> {
       const found = await send(new sdk.DescribeInstanceAttributeCommand({ InstanceId, Attribute: by }), signal);
       return (by === "disableApiStop" ? found.DisableApiStop : found.DisableApiTermination)?.Value === true;
     },
     /** Those of these Spot Instances whose requests are persistent. */
     async persistentSpot(ids: readonly string[], signal?: AbortSignal): Promise<string[]> {
-      const command = new sdk.DescribeSpotInstanceRequestsCommand({
-        Filters: [{ Name: "instance-id", Values: [...ids] }],
-      });
-      const { SpotInstanceRequests = [] } = await send(command, signal);
-      return SpotInstanceRequests.flatMap(({ Type, InstanceId }) => (Type === "persistent" && InstanceId) || []);
+      const query = { filters: { "instance-id": ids }, signal };
+      const requests = await describe(
+        sdk.DescribeSpotInstanceRequestsCommand,
+        query,
+        (page) => page.SpotInstanceRequests ?? [],
+      );
+      return requests.flatMap(({ Type, InstanceId }) => (Type === "persistent" && InstanceId) || []);
     },
     /** Detaches the volume from a running system, which may lose unwritten data. */
     async forceDetach(VolumeId: string, InstanceId: string, signal?: AbortSignal) {
@@ -167,30 +186,26 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceServ
       const byResource = Map.groupBy(all, ({ ResourceId = "" }) => ResourceId);
       return [...byResource].map(([id, tags]) => ({ id, type: tags[0]!.ResourceType ?? "", tags: tagsOf(tags) }));
     },
-    async tag(ids: readonly string[], tags: Tags, signal?: AbortSignal) {
-      await send(new sdk.CreateTagsCommand({ Resources: [...ids], Tags: tagList(tags) }), signal);
-    },
+    tag: onTags(sdk.CreateTagsCommand),
     /** Removes tags, each only where it has this value. */
-    async untag(ids: readonly string[], tags: Tags, signal?: AbortSignal) {
-      // Without any tags, EC2 would delete all of them.
-      if (Object.keys(tags).length === 0) return;
-      await send(new sdk.DeleteTagsCommand({ Resources: [...ids], Tags: tagList(tags) }), signal);
-    },
+    untag: onTags(sdk.DeleteTagsCommand),
     close,
   };
 }
 
-/** Splits the longest filter, so that no call has too many values. */
+/** Splits the longest filters, so that no call has too many values. */
 function withinLimit(filters: FilterMap): FilterMap[] {
   // An empty list of values matches nothing, but would be sent as a filter without values.
   if (Object.values(filters).some(({ length }) => length === 0)) return [];
   const [[name, values] = ["", []], ...others] = Object.entries(filters).sort(([, a], [, b]) => b.length - a.length);
-  const most = mostValues - others.reduce((sum, [, more]) => sum + more.length, 0);
-  if (values.length <= most) return [filters];
-  return Array.from({ length: Math.ceil(values.length / most) }, (_, index) => ({
-    ...filters,
-    [name]: values.slice(index * most, (index + 1) * most),
-  }));
+  const limit = listLimits["ec2 filter values"];
+  const ofOthers = others.reduce((sum, [, more]) => sum + more.length, 0);
+  if (values.length <= 1 || values.length + ofOthers <= limit) return [filters];
+  // If the others leave too little room, they are split in their turn.
+  const reserved = Math.min(ofOthers, limit - Math.min(limit, values.length) / 2);
+  return batchesOf("ec2 filter values", values, { reserved }).flatMap((some) =>
+    withinLimit({ ...filters, [name]: some }),
+  );
 }
 
 /** US dollars an hour: above the lowest accepted price (0.001), and below the cost of any `large` machine. */

@@ -2,10 +2,8 @@ import type * as Sdk from "@aws-sdk/client-ecs";
 import type { Service, Task } from "@aws-sdk/client-ecs";
 import type { EcsService, Labels, ManagedResource } from "../../core/index.ts";
 import type { AwsEnvironment } from "./link.ts";
+import { batchesOf, type SplitList } from "./list-limits.ts";
 import { allPages, ignoring, openService, type AwsHooks, type Service as Connection } from "./sdk.ts";
-
-/** The service's own limits. */
-const maxPerCall = { tasks: 100, services: 10, containerInstances: 100 };
 
 /** A task with an interface of its own only reports its subnet, not its VPC. */
 type ListedTask = ManagedResource & { readonly subnet: string | undefined };
@@ -29,15 +27,15 @@ export async function connectEcs(aws: AwsEnvironment, hooks: AwsHooks) {
 
 export function ecsClient(sdk: typeof Sdk, { send, close }: Connection) {
   const describe = (cluster: string, arns: readonly string[], signal?: AbortSignal) =>
-    inBatches(
+    describeAll(
       arns,
-      maxPerCall.tasks,
+      "ecs tasks",
       async (tasks) => (await send(new sdk.DescribeTasksCommand({ cluster, tasks, include: ["TAGS"] }), signal)).tasks,
     );
   const describeServices = (cluster: string, names: readonly string[], signal?: AbortSignal) =>
-    inBatches(
+    describeAll(
       names,
-      maxPerCall.services,
+      "ecs services",
       async (services) =>
         (await send(new sdk.DescribeServicesCommand({ cluster, services, include: ["TAGS"] }), signal)).services,
     );
@@ -58,9 +56,9 @@ export function ecsClient(sdk: typeof Sdk, { send, close }: Connection) {
         tasks.flatMap((task) => serviceNameOf(task) ?? []),
         signal,
       ),
-      inBatches(
+      describeAll(
         tasks.flatMap((task) => task.containerInstanceArn ?? []),
-        maxPerCall.containerInstances,
+        "ecs container instances",
         async (containerInstances) =>
           (await send(new sdk.DescribeContainerInstancesCommand({ cluster, containerInstances }), signal))
             .containerInstances,
@@ -126,13 +124,12 @@ export function ecsClient(sdk: typeof Sdk, { send, close }: Connection) {
   };
 }
 
-async function inBatches<T>(
+async function describeAll<T>(
   ids: readonly string[],
-  size: number,
+  list: SplitList,
   read: (batch: string[]) => Promise<T[] | undefined>,
 ): Promise<T[]> {
-  const batches = Map.groupBy(new Set(ids), (_id, index) => Math.floor(index / size));
-  return (await Promise.all([...batches.values()].map(read))).flatMap((found) => found ?? []);
+  return (await Promise.all(batchesOf(list, [...new Set(ids)]).map(read))).flatMap((found) => found ?? []);
 }
 
 function serviceNameOf({ group = "" }: Task): string | undefined {

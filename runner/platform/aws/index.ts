@@ -28,6 +28,7 @@ export type { Chosen, FisExperiment, FisTemplate } from "./fis.ts";
 export type { SimulatedCalls, SimulatedRight } from "./iam.ts";
 export { serviceRole } from "./interface-owners.ts";
 export type { AwsLink } from "./link.ts";
+export { listLimits } from "./list-limits.ts";
 export type { LoadBalancingClient, RegisteredTarget, TargetGroup } from "./load-balancing.ts";
 export { rateLimitOf } from "./rate-limits.ts";
 export type { AwsHooks } from "./sdk.ts";

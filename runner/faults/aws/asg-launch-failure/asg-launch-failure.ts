@@ -276,11 +276,14 @@ async function restoreTemplates({ groups, own: known }: Stored, context: UndoCon
     ],
     context,
   );
-  if (own.length === 0) return "this run created no launch template: every group still has its own";
+  if (own.length === 0) {
+    context.progress?.done(...groups.map(({ name }) => `template of ${name}`));
+    return "this run created no launch template: every group still has its own";
+  }
   const said = await restoreAll(context, {
     resources: groups,
     stepsOf: ({ name }) => [`template of ${name}`],
-    otherwise: `our launch template ${own.join(", ")} is still in use`,
+    otherwise: () => `our launch template ${own.join(", ")} is still in use`,
     async look() {
       const now = await autoScaling.groups({ names: groups.map(({ name }) => name), signal });
       return Promise.all(

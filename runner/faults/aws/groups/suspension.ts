@@ -242,7 +242,7 @@ async function resumeNow({ groups, marks }: SuspensionRecord, context: UndoConte
   return restoreAll(context, {
     resources: changed,
     stepsOf: ({ name, suspends }) => suspends.map((process) => resumeStep(name, process)),
-    otherwise: `still suspended: ${names.join(", ")}`,
+    otherwise: (some) => `still suspended: ${some.map(({ name }) => name).join(", ")}`,
     async look() {
       const now = await autoScaling.groups({ names, signal });
       return changed.map(({ name, suspends }) => {

@@ -288,7 +288,7 @@ export async function restoreZone(
   const said = await restoreAll(context, {
     resources: narrowed,
     stepsOf: ({ name }) => [`zones of ${name}`],
-    otherwise: `still without one of their zones: ${names.join(", ")}`,
+    otherwise: (some) => `still without one of their zones: ${some.map(({ name }) => name).join(", ")}`,
     async look() {
       const now = await autoScaling.groups({ names, signal });
       for (const group of now.filter(({ name }) => !restored.has(name))) {

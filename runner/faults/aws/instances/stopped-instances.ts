@@ -178,21 +178,20 @@ export async function startAgain(
   const called = new Map(which.map(({ id, name }) => [id, name]));
   // One machine that can't start, for lack of capacity or of a key, must not keep the others down.
   const failures: unknown[] = [];
-  /** By id, with the reason if EC2 gave one. */
-  const down = new Map<string, string | undefined>(which.map(({ id }) => [id, undefined]));
+  const stopReasons = new Map<string, string>();
   const said = await restoreAll(context, {
     resources: which,
     stepsOf: ({ id }) => [id],
-    otherwise: () =>
-      `still not running: ${[...(down.size > 0 ? down : called).keys()].map((id) => `${called.get(id)}${whyStopped(down.get(id))}`).join(", ")}`,
+    otherwise: (some) =>
+      `still not running: ${some.map(({ id }) => `${called.get(id)}${whyStopped(stopReasons.get(id))}`).join(", ")}`,
     steadyMs: 1_000,
     async look() {
       if (failures.length > 0) throw failures[0];
       const now = await ec2.instances({ ids: which.map(({ id }) => id), signal });
       return which.map(({ id, name, replaced = false }) => {
         const instance = now.find((one) => one.id === id);
-        if (!instance || [...gone, "running"].includes(instance.state)) down.delete(id);
-        else down.set(id, instance.stopReason ?? down.get(id));
+        if (instance?.state === "running") stopReasons.delete(id);
+        else if (instance?.stopReason) stopReasons.set(id, instance.stopReason);
         if (!instance || gone.includes(instance.state))
           return { left: `${name} was replaced by its group, or terminated: left unchanged`, expected: replaced };
         called.set(id, shortName(instance.name));

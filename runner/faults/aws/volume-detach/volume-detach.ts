@@ -131,7 +131,7 @@ export default defineFault({
     const said = await restoreAll(context, {
       resources: volumes,
       stepsOf: ({ id }) => [id],
-      otherwise: `still not reattached: ${volumes.map(({ id, name }) => `${id} of ${name}`).join(", ")}`,
+      otherwise: (some) => `still not reattached: ${some.map(({ id, name }) => `${id} of ${name}`).join(", ")}`,
       steadyMs: 1_000,
       async look() {
         const [now, machines] = await Promise.all([

@@ -29,7 +29,11 @@ export function restorePowerByHand(record: PowerRecord, context: ByHandContext):
 /** Each part is restored even if another fails. Karpenter goes last, as it may need the machines to run on. */
 export async function restorePower(record: PowerRecord, context: UndoContext): Promise<string> {
   const { groups, marks, nodePools } = record;
-  const instances = record.instances?.filter(({ id }) => !marks || id in marks) ?? [];
+  // A machine is marked before it is stopped, so nobody must be told to start one that has no mark.
+  const { instances = [], untouched = [] } = Object.groupBy(record.instances ?? [], ({ id }) =>
+    !marks || id in marks ? "instances" : "untouched",
+  );
+  context.progress?.done(...untouched.map(({ id }) => id));
   const protecting = protectedGroups(record).map(({ name }) => name);
   const { keeping, others } = Object.groupBy(groups, ({ name }) => (protecting.includes(name) ? "keeping" : "others"));
   const notStarted = new Set(instances.map(({ id }) => id));

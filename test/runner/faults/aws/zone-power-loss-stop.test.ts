@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fault from "../../../../runner/faults/aws/zone-power-loss/zone-power-loss.ts";
-import { argumentsFor, type ObserveContext } from "../../../../runner/kinds/index.ts";
+import { argumentsFor, undoFromRecord, type ObserveContext } from "../../../../runner/kinds/index.ts";
+import { undoFault } from "../../../../runner/undoing/index.ts";
 import { liveThrough } from "../../../contracts/whole-life.ts";
 import type { FakeAws } from "./fake-aws.ts";
 import { awsError } from "../fake-errors.ts";
@@ -27,6 +28,31 @@ describe("zone-power-loss with machines: stop", () => {
     await one.undo(plan);
     assert.deepEqual(states(one.aws), ["running", "running", "running"]);
     assert.ok(changes.lastIndexOf("StartInstances i-6") < changes.lastIndexOf("ResumeProcesses peer-4"));
+  });
+
+  it("tells a human neither to start machines nor to restore groups that it never got to change", async () => {
+    const one = underTest(fault);
+    spread(one.aws, "peer-4");
+    const plan = await one.plan(spec);
+    one.aws.meddle = (what) => (/Tags /.test(what) ? awsError("ValidationError", "too many tags") : undefined);
+    let record = plan.undo!;
+    await assert.rejects(one.inject(plan, "run-1", { amend: async (amended) => void (record = amended) }), /too many/);
+    const { verified, said } = await one.clock.until(
+      undoFault({
+        id: "f",
+        undo: undoFromRecord(fault, record),
+        world: one.aws.world(),
+        clock: one.clock,
+        run: { id: "run-1", drill: "d" },
+        // The time is up while the second attempt waits to see whether the groups only look unchanged.
+        timeoutMs: 14_000,
+        cutShortMs: undefined,
+        note: () => {},
+      }),
+    );
+    assert.equal(verified, false);
+    assert.match(said, /too many tags/);
+    assert.doesNotMatch(said, /start-instances|still without|still suspended/);
   });
 
   it("resumes a load balancer's health checks only once the machine has booted", async () => {
