@@ -28,12 +28,26 @@ export function cronProblem(expression: string): string | undefined {
     return "give five fields (minute, hour, day of the month, month and day of the week), such as 30 10 * * tue";
   const strange = fields.flatMap((text) => text.split(",")).find((part) => !field.test(part));
   if (strange !== undefined)
-    return `"${strange}" is not portable cron syntax; give numbers, names such as tue, lists, ranges and steps`;
+    return `"${strange}" is not portable cron syntax; give numbers, names such as tue, lists, ranges and steps${strange.includes("#") ? `; ${onBothDays("0 18 1-7 * *", "tue")}` : ""}`;
+  const [minute, hour, day, month, weekday] = fields;
+  // People read the two day fields as "and". Cron reads them as "or", which runs drills on many more days.
+  if (day !== "*" && weekday !== "*")
+    return `cron would run it on every day that matches either day field; for that, write two slots; ${onBothDays(`${minute} ${hour} ${day} ${month} *`, weekdaysIn(weekday!))}`;
   try {
     return cronOf(expression).nextRun(anyTime) ? undefined : "there is no such day; give a date that exists";
   } catch (error) {
     return `${(error as Error).message.replace(/^CronPattern: /, "")}; give five fields such as 30 10 * * tue`;
   }
+}
+
+function onBothDays(expression: string, weekdays: string): string {
+  return `for certain weekdays of the month, write cron: '${expression}', and add to the file windows: [{ days: [${weekdays}], from: '00:00', to: '24:00' }]`;
+}
+
+/** The days of a weekday field, as `windows` names them. A field that isn't a plain list gives an example instead. */
+function weekdaysIn(text: string): string {
+  const days = text.split(",").map(weekdayOf);
+  return days.every((day) => day !== undefined) ? days.map((day) => weekdayNames[day % 7]).join(", ") : "tue";
 }
 
 /** Schedules nothing: it only computes times, treating wall-clock time as UTC. */

@@ -99,6 +99,7 @@ export function loadScenario(text: string, options: LoadOptions): Scenario {
     return labelZones(read, ["respond", index], `response ${isMapping(read) ? String(read.id) : index}`, substituted);
   });
   checkReferences(drill, report, vocabulary);
+  checkWidenedSelections(faults, substituted, reportAt);
   checkZones(readFaults, readResponses, report);
   if (catalogueName !== undefined && typeof drill.name === "string" && drill.name !== catalogueName) {
     report(["name"], "value", `name is ${describe(drill.name)}; give ${catalogueName}, the name of its file`);
@@ -124,6 +125,20 @@ export function loadScenario(text: string, options: LoadOptions): Scenario {
     return fail();
   }
   return { ...scenario, slos: scenario.slos.filter(isKept), abort: scenario.abort.filter(isKept) };
+}
+
+/** A selection without one of its keys matches more. Only a `pick` says how much of that the author meant to hit. */
+function checkWidenedSelections(faults: readonly unknown[], { widening }: Substituted, report: Report): void {
+  for (const { path, name } of widening) {
+    const [section, index, key] = path;
+    const fault = section === "faults" && key === "select" ? faults[index as number] : undefined;
+    if (!isMapping(fault) || (isMapping(fault.select) && fault.select.pick !== undefined)) continue;
+    report(
+      path,
+      "value",
+      `${pathText(path)} is $${name}, which has no value, so the fault would hit all that the rest of its selection matches; give one with ${howToSet(name)}, or say how many to hit with select.pick`,
+    );
+  }
 }
 
 /** The values of `inLab.set`, as `--set` gives them. A name that the drill doesn't declare is reported anywhere. */

@@ -132,6 +132,8 @@ export interface Substituted {
   readonly unresolved: ReadonlySet<string>;
   /** The paths that are left out, each with the optional parameter that has no value. */
   readonly unset: ReadonlyMap<string, string>;
+  /** Those of them whose parameter is not one of several alternatives. */
+  readonly widening: readonly { readonly path: Path; readonly name: string }[];
   readonly parameters: ReadonlyMap<string, { value: Value; usedAt: string[] }>;
   /** The probes that are left out, because an optional parameter has a value, or has none. */
   readonly omitted: ReadonlySet<string>;
@@ -150,6 +152,7 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
   const parameters = valuesOf(declared, declarations, set, report);
   const unresolved = new Set<string>();
   const unset = new Map<string, string>();
+  const widening: { path: Path; name: string }[] = [];
   const valueless = new Set<string>();
   const embedded = new Set<string>();
   const asText = new Map<string, string>();
@@ -177,7 +180,10 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
     }
     if (declarations.get(name)?.optional) {
       valueless.add(name);
-      if (typeof path.at(-1) === "string") unset.set(pathText(path), name);
+      if (typeof path.at(-1) !== "string") return undefined;
+      unset.set(pathText(path), name);
+      const standsIn = [...declarations.values()].some(({ alternatives }) => alternatives?.includes(name));
+      if (!standsIn && !isReplaced(declarations.get(name)!, set)) widening.push({ path, name });
       return undefined;
     }
     unresolved.add(pathText(path));
@@ -207,7 +213,7 @@ export function substitute(tree: YamlTree, given: Given, report: Report): Substi
   const omitted = [...declarations].flatMap(([name, { requiredBy = [], replaces = [] }]) =>
     parameters.has(name) ? replaces : requiredBy,
   );
-  return { value, unresolved, unset, parameters, omitted: new Set(omitted) };
+  return { value, unresolved, unset, widening, parameters, omitted: new Set(omitted) };
 }
 
 function checkDeclarations(declarations: Declarations, probes: readonly string[], report: Report): void {

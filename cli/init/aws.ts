@@ -34,7 +34,7 @@ export async function awsPart(named: string | true, options: OptionsOf<typeof in
       ...(options.ssh === undefined ? {} : { reach: { ssh: loginOf(options.ssh) } }),
       ...(Object.keys(roles).length === 0 ? {} : { roles }),
       optIn: { tags: mark },
-      limits: { instances: 1 },
+      limits: { instances: 1, databases: 1, caches: 1, tasks: 1 },
     },
   };
 }

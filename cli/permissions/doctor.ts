@@ -1,5 +1,6 @@
 import {
   advice,
+  breaksNothing,
   exitCodes,
   ExpectedError,
   messageOf,
@@ -16,9 +17,11 @@ import {
   examineConditional,
   examineEvents,
   lacksAtEtcd,
-  openLimits,
+  missingBounds,
+  proposeLimits,
   requireVerifiedTls,
   rightsOf,
+  withoutBounds,
 } from "../../runner/planning/index.ts";
 import { storeWords } from "../../reports/words/store.ts";
 import { RunStore } from "../../runner/history/index.ts";
@@ -32,10 +35,9 @@ import {
 } from "../../runner/platform/index.ts";
 import { checkLockAccess } from "../../runner/recovery/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
-import { boundsText, proposedBounds } from "../plan/bounds-text.ts";
 import { drillsFor, fittingDrills } from "../drills/fitting-drills.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
-import { print } from "../terminal/output.ts";
+import { print, visibleLines } from "../terminal/output.ts";
 import type { OptionsOf } from "../options.ts";
 import type { doctor } from "./command.ts";
 import { withWorld } from "../platform/connect.ts";
@@ -43,7 +45,7 @@ import { discoverAll } from "../platform/inspect.ts";
 
 /**
  * @param drills by default, all catalogue drills that can run on the platform
- * @returns 3 if a permission is missing
+ * @returns 3 if a permission is missing, or the environment has no limits or no opt-in
  * @throws Refused if the environment is protected and TLS isn't verified
  */
 export async function doctorCommand(drills: readonly string[], options: OptionsOf<typeof doctor>): Promise<number> {
@@ -86,8 +88,12 @@ export async function doctorCommand(drills: readonly string[], options: OptionsO
     );
     // Drills that lose quorum on purpose would widen the limits for all drills, so they only count when named.
     const usual = drills.length > 0 ? scenarios : scenarios.filter(({ limits }) => limits.quorumLoss !== "expected");
-    process.stdout.write(await boundsOf(usual, { world, kinds, isGranted: missing.length === 0, file: chosen.file }));
-    return absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
+    const isBounded = missingBounds(world.environment).length === 0 || usual.every(breaksNothing);
+    if (!isBounded) {
+      const proposal = await proposalFor(usual, world, kinds, missing.length === 0);
+      process.stdout.write(visibleLines(`\n${withoutBounds(world.environment, proposal).message.trimEnd()}\n`));
+    }
+    return isBounded && absent.length + missing.length === 0 ? exitCodes.held : exitCodes.refused;
   });
 }
 
@@ -152,22 +158,16 @@ async function whatFits(environment: Environment, kinds: Kinds): Promise<string>
   return `this platform can run ${fitting.length} of the ${all.length} drills${first ? `, and ${first.name} is the one to begin with` : ""}; to list them: ${advice("list drills --fits")}`;
 }
 
-async function boundsOf(
+async function proposalFor(
   scenarios: readonly Scenario[],
-  { world, kinds, isGranted, file }: { world: World; kinds: Kinds; isGranted: boolean; file: string },
+  world: World,
+  kinds: Kinds,
+  isGranted: boolean,
 ): Promise<string> {
-  const says = openLimits(world.environment);
-  if (says === undefined) return "";
-  const later = (why: string): string =>
-    boundsText({ says, add: `# nothing to propose yet: ${why.replaceAll(/\s+/g, " ")}\n` }, world.environment, file);
+  const later = (why: string): string => `# nothing to propose yet: ${why.replaceAll(/\s+/g, " ")}\n`;
   if (!isGranted) return later("grant what is missing first");
   try {
-    const seen = await discoverAll(world);
-    return boundsText(
-      (await proposedBounds({ ...seen, scenarios, world, kinds, seed: randomSeed() }))!,
-      world.environment,
-      file,
-    );
+    return await proposeLimits({ ...(await discoverAll(world)), scenarios, world, kinds, seed: randomSeed() });
   } catch (error) {
     if (error instanceof ExpectedError) return later(messageOf(error));
     throw error;

@@ -12,18 +12,17 @@ export function planJson(
   environment: Environment,
   prepared: Prepared & {
     readonly powers: readonly string[];
-    readonly bounds?: object | undefined;
     readonly addresses?: readonly ResolvedName[];
     readonly probes?: readonly ProbeTrial[];
   },
   seed: number,
 ): string {
-  const { planHash: hash, expects, untried, refusals, powers, bounds, lagMs, addresses, routes } = prepared;
+  const { planHash: hash, expects, untried, refusals, powers, lagMs, addresses, routes } = prepared;
   const warnings = warningsOf(prepared);
   const probes = withRemedies(prepared.probes ?? []);
   const inWords = (fault: PlannedFault) => ({ ...fault, objections: fault.objections.map(objectionText) });
   const plan = { ...prepared.plan, faults: prepared.plan.faults.map(inWords) };
-  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals: refusals.map(refusalText), warnings, powers, bounds, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, damage: prepared.damage, probes }, null, 2)}\n`;
+  return `${JSON.stringify({ drill, environment: environment.name, seed, hash, plan, undoEarly, expects, untried, refusals: refusals.map(refusalText), warnings, powers, lagMs, addresses, routes, writes: prepared.writes, logins: prepared.logins, damage: prepared.damage, probes }, null, 2)}\n`;
 }
 
 export function warningsOf({ warnings = [], unverified = [] }: Pick<Prepared, "warnings" | "unverified">): string[] {

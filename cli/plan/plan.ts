@@ -20,7 +20,6 @@ import { leftRuns, lockStanding, lockStore } from "../../runner/recovery/index.t
 import type { Scenario } from "../../scenarios/schema.ts";
 import { approvalState } from "../approval/approval-state.ts";
 import { resolveNames } from "./addresses.ts";
-import { boundsText, proposedBounds } from "./bounds-text.ts";
 import { planJson } from "./plan-json.ts";
 import { chooseDrill } from "../drills/drill.ts";
 import { drillWords, optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -55,7 +54,7 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const { allowProtected, set } = options;
   const expects = expectationsFor({ scenario, environment, kinds, out: options.out });
   const rights = [name, ...optionWords("--set", ...set), "--env", inCheckout(file)];
-  const { prepared, bounds, lock, approval } = await lookOnly(
+  const { prepared, lock, approval } = await lookOnly(
     { scenario, kinds, environment, seed, allowProtected },
     async (seen, world) => {
       // The refusal may be about a permission that reading the lock needs.
@@ -112,7 +111,6 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
           addresses,
           probes: world.mask.data(probes),
         },
-        bounds: await proposedBounds({ ...seen, scenarios: [scenario], world, kinds, seed }),
         lock: standing,
         approval: state,
       };
@@ -133,8 +131,8 @@ export async function planCommand(name: string, options: OptionsOf<typeof declar
   const next = `plan           to run exactly this plan, add --plan ${hash}${consent}\n${approvalRule(environment) ? visibleLines(`approval       ${approvalLine}\n`) : ""}`;
   process.stdout.write(
     options.json
-      ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers, bounds }, seed)
-      : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}${bounds ? boundsText(bounds, environment, file) : ""}`,
+      ? planJson(scenario, environment, { ...prepared, refusals, warnings, powers }, seed)
+      : `${planText(scenario, environment, { ...prepared, refusals, warnings, powers, asks: askedServices(scenario, kinds, prepared) }, { seed, columns: terminalColumns(process.stdout) })}${refusals.length === 0 ? next : ""}`,
   );
   for (const refusal of refusals) warn(`refused: ${refusalText(refusal)}`);
   for (const line of await howToGrant(prepared.deniedBy, environment, rights)) warn(line);

@@ -38,7 +38,6 @@ import { undoFromRecord, type Kinds } from "../kinds/index.ts";
 import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from "../notifying/index.ts";
 import {
   notGranted,
-  openLimits,
   prepare,
   requireVerifiedTls,
   revisionsFor,
@@ -241,9 +240,6 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     ...(input.expect && { expects: await input.expect(seen) }),
     ...(input.compareWith && { counterparts: await input.compareWith(seen) }),
   };
-  // Limits don't apply to what others do.
-  const open = breaksNothing(scenario) ? undefined : openLimits(environment);
-  if (open !== undefined) say(`warning: ${open}`);
   await input.confirm(prepared, AbortSignal.any([input.interrupt, lock.ended]));
   if (mayExec([scenario], input.kinds, environment)) await preloadExec();
   const [knownAs, platform, revisions] = await Promise.all([
@@ -291,7 +287,7 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
   const shared = breaksNothing(scenario) ? undefined : shareRun(id, journal, world, realClock);
   const versions = { firedrill: host.version, node: process.versions.node };
   const approved = input.approved === undefined ? undefined : prepared.plan;
-  const warnings = [...(prepared.warnings ?? []), ...(open === undefined ? [] : [open])];
+  const { warnings = [] } = prepared;
   const by = { ...input.by, ...knownAs };
   const outcome = await run({
     ...input,

@@ -10,6 +10,7 @@ import { guardRefusals } from "./guard.ts";
 import { absentParts, rightsOf } from "./permissions.ts";
 import { preflightProbes } from "./preflight.ts";
 import { planDrill } from "./resolve-probes.ts";
+import { unlimitedKinds } from "./safeguards.ts";
 import { optInCommandsFor } from "./target-policy.ts";
 import { withZoneNames } from "./zone-names.ts";
 
@@ -53,7 +54,8 @@ const withoutPart: { readonly [K in EnvironmentPart]?: string } = {
 
 /**
  * Which of these drills can run on the platform as it is, found by planning each. Those that fit come first, least
- * harmful at the top; the rest keep their order. Ignores hours, approvals and missing permissions. Touches nothing.
+ * harmful at the top; the rest keep their order. Ignores what refuses all drills alike: hours, approvals, missing
+ * permissions, and an environment without limits or an opt-in. Touches nothing.
  */
 export async function fitsOf(
   scenarios: readonly Scenario[],
@@ -150,13 +152,16 @@ async function planned(
     });
   // A refusal that no limit could lift is more informative than an exceeded limit.
   const { quorumLoss, podsOfWorkload, podsOfOtherWorkloads, namespaces = [], bystanders = [] } = scenario.limits;
+  const unlimited = unlimitedKinds(environment, plan);
   const [refusal] = [
     ...refusals({ quorumLoss, podsOfWorkload, podsOfOtherWorkloads, namespaces, bystanders }, {}),
     ...refusals({ ...scenario.limits }, { ...environment.limits }),
+    ...unlimited,
   ];
   if (!refusal) return { plan };
   const isAllowable =
     environment.optIn !== undefined &&
+    unlimited.length === 0 &&
     refusals({ ...scenario.limits }, { ...environment.limits }, { ...always, optIn: undefined }).length === 0;
   return {
     ...refusedBy(refusal),

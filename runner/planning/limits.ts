@@ -134,27 +134,15 @@ function tighter(one: number | string | undefined, other: number | string): numb
 type Bound = "limits" | "optIn";
 
 /** Those that an environment leaves out. A lab needs none: nobody depends on it. */
-export function missingBounds({
-  enter,
-  limits,
-  optIn,
-}: Pick<Environment, "enter" | "limits" | "optIn">): readonly Bound[] {
+export function missingBounds(environment: Environment): readonly Bound[] {
+  const { enter, limits, optIn, aws, kubernetes, etcd, machines, plugins } = environment;
   if (enter) return [];
   const { quorumLoss: _, podsOfOtherWorkloads: _exemption, ...caps } = limits;
+  // Without these, the only targets are those that a command's `hits` names, which opts them in.
+  const listsTargets = (aws ?? kubernetes ?? etcd ?? machines ?? plugins) !== undefined;
   const missing: [Bound, boolean][] = [
     ["limits", Object.keys(caps).length === 0],
-    ["optIn", optIn === undefined],
+    ["optIn", optIn === undefined && listsTargets],
   ];
   return missing.flatMap(([bound, isMissing]) => (isMissing ? bound : []));
-}
-
-/** The warning for an environment that lacks them; undefined if nothing is missing. */
-export function openLimits(environment: Environment): string | undefined {
-  const missing = missingBounds(environment);
-  if (missing.length === 0) return undefined;
-  const open = { limits: "how much", optIn: "what" };
-  return (
-    `environment ${environment.name} has no ${missing.join(" and no ")}, so only the drill itself limits ${missing.map((bound) => open[bound]).join(" and ")} it hits; ` +
-    `the next major version of firedrill will refuse drills there; firedrill plan and firedrill doctor suggest what to add`
-  );
 }

@@ -45,6 +45,8 @@ import { changesByProbes } from "./guard.ts";
 import { observerRefusals, observersInWords, suitObservers } from "./observers.ts";
 import { absentFrom, rightsOf } from "./permissions.ts";
 import { optedInWarnings } from "./plan.ts";
+import { proposeLimits } from "./propose-limits.ts";
+import { safeguardRefusals } from "./safeguards.ts";
 import { quorumSum } from "./quorum.ts";
 import { needsWholeRegion } from "./scope.ts";
 import { preflightProbes } from "./preflight.ts";
@@ -213,6 +215,7 @@ export async function prepare(input: {
     ...damageByProbes(scenario, kinds, inventory),
   ];
   const allDamage = [...damageByFaults(plan.faults), ...otherDamage];
+  const propose = () => proposeLimits({ scenarios: [written], world, kinds, inventory, identity, seed });
   const refusals = [
     ...resolved.refusals,
     ...(await currentRefusals(
@@ -242,6 +245,7 @@ export async function prepare(input: {
       world,
     )),
     ...ofResponses,
+    ...(await safeguardRefusals({ scenario, environment: world.environment, inventory, plan, propose })),
     ...claimRefusals(scenario, plan, kinds),
     ...unreadableHealthChecks(plan, inventory, kinds),
     ...asRefusals("probe", allowRefusals(scenario, kinds, world.environment)),

@@ -31,17 +31,18 @@ describe("the advice for a server on the user's own computer", () => {
     assert.match(await plan(machines), /has machines, but no reach: add .*reach: \{ local: \{\} \}/);
   });
 
-  it("proposes limits that end the warning, in place of those that the file has", async () => {
-    const plan = async (limits: string) => (await answers(0, "plan", ...drill, ...env(machines, reach, limits))).stdout;
-    assert.match(await plan(""), /^Add to \S+home\.yaml:$/m);
-    const [, proposal = ""] = (await plan("limits: {}\n")).split(/^In \S+home\.yaml, replace limits with:$/m);
+  it("refuses a drill without limits, and prints those that allow it, in place of those that the file has", async () => {
+    const plan = async (code: number, limits: string) =>
+      (await answers(code, "plan", ...drill, ...env(machines, reach, limits))).stderr;
+    assert.match(await plan(3, ""), /add this to \S+home\.yaml:$/m);
+    const [, proposal = ""] = (await plan(3, "limits: {}\n")).split(/home\.yaml, in place of its limits:$/m);
     assert.match(proposal, /^limits:\n {2}instances: 1$/m);
-    assert.doesNotMatch(await plan(proposal), /has no limits/);
+    await plan(0, proposal.split("\n\n")[0]!);
   });
 
   it("asks to add nothing if there is nothing to propose", async () => {
-    const { stdout } = await answers(0, "doctor", ...env(machines, reach));
-    assert.match(stdout, /^nothing to propose: /m);
-    assert.doesNotMatch(stdout, /Add to|replace limits/);
+    const { stdout } = await answers(3, "doctor", ...env(machines, reach));
+    assert.match(stdout, /has no limits, .*; nothing to propose: /);
+    assert.doesNotMatch(stdout, /add this to/);
   });
 });

@@ -6,7 +6,7 @@ import { byGroup, catalogueEntries, search } from "../../cli/reference/catalogue
 import { manualPage } from "../../cli/terminal/manual.ts";
 import { createMask } from "../../runner/core/mask.ts";
 import { readEnvironment } from "../../runner/environment/environment-file.ts";
-import { openLimits } from "../../runner/planning/limits.ts";
+import { missingBounds } from "../../runner/planning/limits.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { afterTest, listen, put, tempFolder } from "../scratch.ts";
 import { coreDrills } from "./core-drills.ts";
@@ -122,10 +122,10 @@ describe("init --url", () => {
     assert.match((await answers(2, "init", file, "--url", "http://localhost/")).stderr, /to its traffic\.urls/);
   }).timeout("3m");
 
-  it("writes the limits that a drill would otherwise warn about", async () => {
+  it("writes the limits that a drill would otherwise be refused for", async () => {
     const file = join(tempFolder(), "env.yaml");
     await answers(0, "init", file, "--url", "http://127.0.0.1:8080/health");
-    assert.equal(openLimits(await readEnvironment(file, { variables: {}, mask: createMask() })), undefined);
+    assert.deepEqual(missingBounds(await readEnvironment(file, { variables: {}, mask: createMask() })), []);
   });
 
   for (const url of ["localhost:8080", "ftp://localhost/", "http://*.localhost/", "http://kim:hunter2@localhost/"])

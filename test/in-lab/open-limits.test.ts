@@ -6,12 +6,9 @@ import { insideLab } from "../e2e/inside-lab.ts";
 import { sharedLab } from "../e2e/shared-lab.ts";
 import { writeQuickDrill } from "../e2e/small-drill.ts";
 import { put } from "../scratch.ts";
-import { retryAfterStall } from "../e2e/retry.ts";
-
-const demand = /the next major version of firedrill will refuse drills there/g;
 
 /** The lab, posing as a real platform: everything runs inside its namespaces, and the file doesn't call it a lab. */
-describe("an environment file of the released version, without limits", () => {
+describe("an environment file without limits", () => {
   let lab: string;
   let runs: RunsFolder;
   let environment: string;
@@ -33,44 +30,26 @@ describe("an environment file of the released version, without limits", () => {
 
   const expectInLab = async (code: number, ...args: string[]): Promise<Ended> =>
     expectEnded(code, args, await insideLab(lab, process.execPath, main, ...args));
-  const warnings = (text: string): number => [...text.matchAll(demand)].length;
 
-  it("still runs, and warns once of what will be required: on stderr, in the journal and in the report", async () => {
-    const args = ["run", drill, "--env", environment, "--out", runs.path, "--yes", "--json"];
-    const ended = await retryAfterStall(runs.path, () => insideLab(lab, process.execPath, main, ...args));
-    const { stdout, stderr } = expectEnded(0, args, ended);
-    // With --json the report goes to stderr too, and has the warning among its notes.
-    assert.equal(
-      stderr.split("\n").filter((line) => line.startsWith("warning: ") && warnings(line) > 0).length,
-      1,
-      stderr,
-    );
-    const notes = stdout.split("\n").filter((line) => line.includes('"type":"note"') && warnings(line) > 0);
-    assert.equal(notes.length, 1);
-    const { notes: reported, run } = runs.report();
-    assert.equal(reported.filter(({ text }) => warnings(text) > 0).length, 1);
-    assert.ok(
-      run.unverified?.some((one) => one.startsWith("aws.endpoint is http://")),
-      JSON.stringify(run.unverified),
-    );
+  it("lets no drill run", async () => {
+    const { stderr } = await expectInLab(3, "run", drill, "--env", environment, "--out", runs.path, "--yes");
+    assert.match(stderr, /^refused: environment \S+ has no limits and no optIn/m);
   });
 
-  it("gets suggested limits from plan and doctor, under which the drill runs without a warning", async () => {
-    const planned = await expectInLab(0, "plan", drill, "--env", environment);
-    const looked = await expectInLab(0, "doctor", drill, "--env", environment);
-    for (const { stdout } of [planned, looked]) {
-      assert.equal(warnings(stdout), 1, stdout);
-      const proposal = stdout.slice(stdout.indexOf("Add to ")).split("\n").slice(2).join("\n");
+  it("gets lines from plan and doctor under which the drill is allowed", async () => {
+    const planned = await expectInLab(3, "plan", drill, "--env", environment);
+    const looked = await expectInLab(3, "doctor", drill, "--env", environment);
+    for (const said of [planned.stderr, looked.stdout]) {
+      const [, proposal = ""] = said.split(/add this to .*:$/m);
       const file = put(runs.drills(), "bounded.yaml", readFileSync(environment));
-      appendFileSync(file, proposal);
+      appendFileSync(file, proposal.split("\n\n")[0]!);
       const again = await expectInLab(0, "plan", drill, "--env", file);
       assert.match(again.stdout, /allows it/);
-      assert.equal(warnings(again.stdout), 0);
     }
   });
 
   it("with quorumLoss: never, lets a gate run no drill that expects to lose quorum", async () => {
-    appendFileSync(environment, "limits: { instances: 9, quorumLoss: never }\n");
+    appendFileSync(environment, "limits: { instances: 9, quorumLoss: never }\noptIn: { tags: { role: '*.etcd3' } }\n");
     const { stdout } = await expectInLab(
       3,
       "gate",

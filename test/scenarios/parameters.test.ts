@@ -17,10 +17,14 @@ function load(pod: object, select: object, set = {}) {
 }
 
 describe("an optional parameter", () => {
-  const select = { namespace: "shop", node: "$pod" };
-  it("leaves its key out without a value", () => assert.deepEqual(load({}, select), { namespace: "shop" }));
+  const select = { namespace: "shop", node: "$pod", pick: 1 };
+  it("leaves its key out without a value", () => assert.deepEqual(load({}, select), { namespace: "shop", pick: 1 }));
   it("loses its default to an empty --set", () =>
-    assert.deepEqual(load({ default: "a" }, select, { pod: "" }), { namespace: "shop" }));
+    assert.deepEqual(load({ default: "a" }, select, { pod: "" }), { namespace: "shop", pick: 1 }));
+  it("doesn't widen a fault's selection unless that has a pick", () => {
+    for (const widened of [{ node: "$pod" }, { labels: { app: "web", track: "$pod" } }, { pick: "$pod" }])
+      assert.throws(() => load({}, { namespace: "shop", ...widened }), /is \$pod, which has no value.*select\.pick/);
+  });
   it("doesn't turn a list of names into all pods", () =>
     assert.throws(() => load({}, { names: ["$pod"] }), /select\.names/));
   it("can't take every SLO with it", () =>

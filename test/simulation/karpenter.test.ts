@@ -196,9 +196,9 @@ describe("a zone of Karpenter's nodes that loses power", () => {
       "if only some of the pool's machines have opted in",
       {
         policy: { optIn: { tags: permitted } },
-        before: (_, { platform }) => Object.assign(platform.aws.instances.get("i-w6")!.tags, { drills: "no" }),
+        before: (_, { platform }) => Object.assign(platform.aws.instances.get("i-w6")!.tags, { chaos: "no" }),
       },
-      /has not opted in; tag all its machines with drills=allowed/,
+      /has not opted in; tag all its machines with chaos=allowed/,
     ],
     [
       "if the pool insists on three zones",

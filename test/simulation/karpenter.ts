@@ -3,6 +3,7 @@ import type { FakeInstance } from "../runner/faults/aws/fake-account.ts";
 import type { FakeAws } from "../runner/faults/aws/fake-aws.ts";
 import { zones } from "../runner/sample-platform.ts";
 import type { Happenings } from "./happenings.ts";
+import { permitted } from "./policy.ts";
 import { workerRole } from "./workers.ts";
 
 const poolKey = "karpenter.sh/nodepool";
@@ -43,7 +44,7 @@ export class SimulatedKarpenter {
 
   addPool(name: string, requirements: readonly object[] = []): Raw {
     return this.#input.aws.kubernetes.put("nodepools", {
-      metadata: { name, labels: {}, annotations: {} },
+      metadata: { name, labels: { ...permitted }, annotations: {} },
       spec: {
         disruption: { budgets: [{ nodes: "10%" }] },
         template: { spec: { nodeClassRef: { group: "karpenter.k8s.aws" }, requirements } },

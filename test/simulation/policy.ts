@@ -32,7 +32,9 @@ export interface DrawnLimits {
 }
 
 /** The opt-in mark, initially on all machines, groups, nodes and namespaces. */
-export const permitted: Marks = { drills: "allowed" };
+export const permitted: Marks = { chaos: "allowed" };
+/** An environment has to limit each kind of target. No simulated platform has this many of any. */
+export const widestLimits = { instances: 999, nodes: 999, pods: 999, databases: 999, caches: 999, tasks: 999 };
 /** Marks what somebody has claimed. */
 export const somebodys: Marks = { owner: "somebody" };
 

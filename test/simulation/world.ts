@@ -22,6 +22,7 @@ import type { World } from "../../runner/platform/world.ts";
 import { sampleCommands } from "../runner/faults/custom/fake-commands.ts";
 import { failure } from "../runner/faults/kubernetes/fake-kubernetes.ts";
 import { nothingWritten, sampleEnvironment } from "../runner/sample-platform.ts";
+import { permitted, widestLimits } from "./policy.ts";
 import type { SimulatedClock } from "../runner/simulated-clock.ts";
 import { awsManner, kubernetesManner, throughWeather, type CallsInput, type Manner } from "./calls.ts";
 import { databaseSettings, withLateClients } from "./late-effects/clients.ts";
@@ -193,7 +194,11 @@ export function worldFor({
   const roles = { etcd: { role: "*.etcd3" }, [workerRole]: { role: workerRole } };
   const kubeconfig = cluster
     ? {
-        kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
+        kubernetes: {
+          kubeconfig: "/etc/kubeconfig",
+          context: "staging",
+          clusterUid: wire ? "uid-namespaces-kube-system" : "cluster-1",
+        },
         roles: { ...roles, [vaultRole]: { role: vaultRole } },
       }
     : platform.aws.instances.has("i-w1") && { roles };
@@ -210,7 +215,9 @@ export function worldFor({
     ...events,
     ...platform.aws.fis.environment,
     ...(lateEffects && databaseSettings(lateEffects)),
+    optIn: { tags: permitted, ...(cluster && { labels: permitted }) },
     ...policy,
+    limits: { ...widestLimits, ...policy?.limits },
   });
   const fakes: Partial<Record<keyof World, unknown>> = {
     environment,

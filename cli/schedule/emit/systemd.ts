@@ -97,7 +97,7 @@ systemctl enable --now ${timerGroups(input.recurring)
 }
 
 function timer(unit: string, { name, cron, timeZone, of }: TimerGroup): EmittedFile {
-  const calendars = onCalendar(cronFields(cron), zoneName(timeZone));
+  const calendar = onCalendar(cronFields(cron), zoneName(timeZone));
   return {
     path: `${unit}-${name}.timer`,
     text: `# ${of.map((slot) => slot.name).join(", ")}: "${cron}" in ${timeZone}
@@ -105,7 +105,7 @@ function timer(unit: string, { name, cron, timeZone, of }: TimerGroup): EmittedF
 Description=firedrill: when ${of.map((slot) => slot.name).join(", ")} of ${unit} is due
 
 [Timer]
-${calendars.map((calendar) => `OnCalendar=${calendar}`).join("\n")}
+OnCalendar=${calendar}
 # On the minute: firedrill adds its own jitter, which depends on the slot.
 AccuracySec=1s
 # Slots that were due while this machine was off are not caught up at boot: firedrill reports them as missed the next
@@ -119,18 +119,14 @@ WantedBy=timers.target
   };
 }
 
-/**
- * Given both a day of the month and a day of the week, cron matches either and systemd requires both: hence two lines.
- */
-export function onCalendar({ minutes, hours, days, months, weekdays }: CronFields, timeZone: string): string[] {
+/** The same times in systemd's syntax. */
+export function onCalendar({ minutes, hours, days, months, weekdays }: CronFields, timeZone: string): string {
   const list = (values: readonly number[] | undefined): string =>
     values === undefined ? "*" : values.map((value) => String(value).padStart(2, "0")).join(",");
   const every = (values: readonly number[], count: number): string => (values.length === count ? "*" : list(values));
   const time = `${every(hours, 24)}:${every(minutes, 60)}:00 ${timeZone}`;
-  const byDay = `*-${list(months)}-${list(days)} ${time}`;
-  if (weekdays === undefined) return [byDay];
-  const byWeekday = `${weekdays.map((day) => weekdayNames[day]).join(",")} *-${list(months)}-* ${time}`;
-  return days === undefined ? [byWeekday] : [byDay, byWeekday];
+  const onWeekdays = weekdays === undefined ? "" : `${weekdays.map((day) => weekdayNames[day]).join(",")} `;
+  return `${onWeekdays}*-${list(months)}-${list(days)} ${time}`;
 }
 
 function oneLine(text: string): string {

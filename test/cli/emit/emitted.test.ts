@@ -296,21 +296,20 @@ describe("a schedule for systemd", () => {
     );
   });
 
-  const calendars: [string, string[]][] = [
-    ["30 10 * * tue", ["Tue *-*-* 10:30:00 UTC"]],
-    ["*/20 9-10 * * *", ["*-*-* 09,10:00,20,40:00 UTC"]],
-    ["0 * * * *", ["*-*-* *:00:00 UTC"]],
-    ["0 0 1 1,7 *", ["*-01,07-01 00:00:00 UTC"]],
-    ["0 10 13 * fri", ["*-*-13 10:00:00 UTC", "Fri *-*-* 10:00:00 UTC"]],
-    ["0 10 * * 0", ["Sun *-*-* 10:00:00 UTC"]],
-    ["0 10 * * 7", ["Sun *-*-* 10:00:00 UTC"]],
-    ["0 10 * * fri-sun", ["Sun,Fri,Sat *-*-* 10:00:00 UTC"]],
-    ["0 10 ? * 2", ["Tue *-*-* 10:00:00 UTC"]],
-    ["@monthly", ["*-*-01 00:00:00 UTC"]],
-    ["0 10 * * 1-5", ["Mon,Tue,Wed,Thu,Fri *-*-* 10:00:00 UTC"]],
+  const calendars: [string, string][] = [
+    ["30 10 * * tue", "Tue *-*-* 10:30:00 UTC"],
+    ["*/20 9-10 * * *", "*-*-* 09,10:00,20,40:00 UTC"],
+    ["0 * * * *", "*-*-* *:00:00 UTC"],
+    ["0 0 1 1,7 *", "*-01,07-01 00:00:00 UTC"],
+    ["0 10 * * 0", "Sun *-*-* 10:00:00 UTC"],
+    ["0 10 * * 7", "Sun *-*-* 10:00:00 UTC"],
+    ["0 10 * * fri-sun", "Sun,Fri,Sat *-*-* 10:00:00 UTC"],
+    ["0 10 ? * 2", "Tue *-*-* 10:00:00 UTC"],
+    ["@monthly", "*-*-01 00:00:00 UTC"],
+    ["0 10 * * 1-5", "Mon,Tue,Wed,Thu,Fri *-*-* 10:00:00 UTC"],
   ];
-  for (const [cron, are] of calendars) {
-    it(`says "${cron}" as ${are.join(" and ")}`, () => assert.deepEqual(onCalendar(cronFields(cron), "UTC"), are));
+  for (const [cron, calendar] of calendars) {
+    it(`says "${cron}" as ${calendar}`, () => assert.equal(onCalendar(cronFields(cron), "UTC"), calendar));
   }
 });
 

@@ -178,7 +178,7 @@ const layouts: Readonly<Record<string, Layout>> = {
     reasons: { "node-loss": "fault node: a machine that is cut off from everything can only be reached by SSH" },
   },
   "the same, where no node may be lost": {
-    file: { ...onKubeadm, reach: { ssh: {} }, limits: { nodes: 0 } },
+    file: { ...onKubeadm, reach: { ssh: {} }, limits: { nodes: 0, instances: 9 } },
     inventory: kubeadm(fake()),
     only: ["node-loss", "control-plane-quorum-loss"],
     fitting: ["control-plane-quorum-loss"],

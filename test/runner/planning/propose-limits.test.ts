@@ -4,7 +4,7 @@ import { createMask, type Inventory, type Plan } from "../../../runner/core/inde
 import { parseEnvironment } from "../../../runner/environment/environment-file.ts";
 import type { Environment } from "../../../runner/environment/environment.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
-import { limitsInForce, missingBounds, openLimits } from "../../../runner/planning/limits.ts";
+import { limitsInForce, missingBounds } from "../../../runner/planning/limits.ts";
 import { boundsFor } from "../../../runner/planning/propose-limits.ts";
 import { sampleAws, sampleEnvironment, samplePlatform } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
@@ -86,24 +86,6 @@ describe("the limits proposed for an environment without any", () => {
       bounds([killing(inventory, 1)], { environment: sampleEnvironment(part) });
     assert.doesNotMatch(having({ limits: { zones: 1 } }), /limits/);
     assert.doesNotMatch(having({ optIn: { tags: { role: "*" } } }), /optIn/);
-  });
-});
-
-describe("an environment", () => {
-  it("is told what it lacks for the next major version", () => {
-    assert.match(
-      openLimits(sampleEnvironment())!,
-      /^environment staging has no limits and no optIn, .*the next major version of firedrill will refuse drills there/,
-    );
-    assert.match(
-      openLimits(sampleEnvironment({ limits: { quorumLoss: "never" }, optIn: { tags: { a: "b" } } }))!,
-      /^environment staging has no limits, so only the drill itself limits how much it hits/,
-    );
-    assert.equal(openLimits(sampleEnvironment({ limits: { zones: 1 }, optIn: { tags: { a: "b" } } })), undefined);
-  });
-
-  it("gets no proposal if it is a lab", () => {
-    assert.equal(openLimits(sampleEnvironment({ enter: { pid: 1, startTime: 1 } })), undefined);
   });
 });
 

@@ -76,8 +76,9 @@ export function cellCheck(live: World, checks: RunChecks): CellCheck {
 /** The parameters that tell such cells apart. */
 const names = ["workload", "service", "container"];
 
+/** The limits are raised rather than removed, because a missing limit is a reason to refuse too. */
 function withoutLimits(environment: Environment, keys: readonly string[]): Environment {
-  const limits = { ...environment.limits, ...Object.fromEntries(keys.map((key) => [key, undefined])) };
+  const limits = { ...environment.limits, ...Object.fromEntries(keys.map((key) => [key, Number.MAX_SAFE_INTEGER])) };
   return { ...environment, limits };
 }
 

@@ -186,7 +186,7 @@ describe("a local time", () => {
 });
 
 describe("a cron expression", () => {
-  for (const good of ["30 10 * * tue", "*/15 9-17 * * 1-5", "0 0 29 2 *", "0 22 * jan,jul SAT", "5 4 1-7 * 0"]) {
+  for (const good of ["30 10 * * tue", "*/15 9-17 * * 1-5", "0 0 29 2 *", "0 22 * jan,jul SAT", "5 4 1-7 * *"]) {
     it(`${good} is taken`, () => assert.equal(cronProblem(good), undefined));
   }
   // Right: a form that CronJobs accept and read as cron does. They know Sunday only as 0.
@@ -213,7 +213,9 @@ describe("a cron expression", () => {
     ["61 * * * *", /Invalid value for minute: 61; give five fields/],
     ["0 10 * * tues", /"tues" is not portable cron syntax/],
     ["0 10 L * *", /"L" is not portable cron syntax/],
-    ["0 10 * * tue#2", /"tue#2" is not portable cron syntax/],
+    ["0 10 * * tue#2", /"tue#2" is not portable cron syntax.* windows: /],
+    ["0 18 1-7,15-21 * tue", /either day field.* cron: '0 18 1-7,15-21 \* \*'.* days: \[tue\]/],
+    ["5 4 */2 * 0,6", /either day field.* days: \[sun, sat\]/],
     ["@reboot", /five fields/],
     ["@every 1h", /five fields/],
     ["TZ=Europe/Berlin 0 10 * * *", /give the time zone separately, .*: timeZone: Europe\/Berlin/],

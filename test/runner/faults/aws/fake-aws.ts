@@ -333,7 +333,7 @@ function loadBalancingOf(aws: FakeAccount): LoadBalancingClient {
       aws.targetGroups.map(({ targets: _targets, attributes: _attributes, ...group }) => copyOf(group)),
     balancers: async () => aws.balancers.map(({ attributes: _attributes, ...balancer }) => copyOf(balancer)),
     targets: async (group) => copyOf(aws.targetGroups.find(({ arn }) => arn === group)?.targets ?? []),
-    tags: async () => ({}),
+    tags: async () => ({ chaos: "allowed" }),
     attributes: async (of) =>
       new Map(Object.entries([...aws.targetGroups, ...aws.balancers].find(({ arn }) => arn === of)?.attributes ?? {})),
     close: () => {},
