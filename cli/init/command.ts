@@ -15,6 +15,7 @@ export const init = command({
       choices: ["plain", "scram-sha-256", "scram-sha-512", "aws-iam"],
     },
     tls: { help: "connect to the brokers over TLS, with the system's CAs" },
+    plaintext: { help: "log in to the brokers without TLS", conflicts: ["tls"] },
     cacert: { value: "<file>", help: "the CA of etcd's certificates, as for etcdctl, or else of the brokers'" },
     cert: { value: "<file>", help: "the client certificate" },
     key: { value: "<file>", help: "its private key" },

@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { resolve } from "node:path";
-import { count, ExpectedError, listed, topOwnerOf, type Inventory } from "../../runner/core/index.ts";
+import { count, ErrorWithHints, ExpectedError, listed, topOwnerOf, type Inventory } from "../../runner/core/index.ts";
 import {
   brokerPods,
   runsOn,
@@ -30,7 +30,10 @@ export async function eventsPart(options: Options, others: Says): Promise<Part> 
     { ...(aws && { aws }), ...(kubernetes && { kubernetes }), events },
     `${system} at ${given.join(", ")}`,
     (world) => readCluster(world, topics),
-  );
+  ).catch((error: unknown) => {
+    if (!(error instanceof ExpectedError) || !error.message.includes("tls: false")) throw error;
+    throw new ErrorWithHints(error, ["for init, that is --cacert <file>, or --plaintext"]);
+  });
   const { among, saw, says } = await locate(members, inventory, options, others);
   const advertised = brokers.flatMap(({ hosts: [host = ""], port }) =>
     port === undefined ? [] : [`${host.includes(":") ? `[${host}]` : host}:${port}`],
@@ -88,13 +91,14 @@ function connectionTo(
 ): NonNullable<Says["events"]> {
   const { kafka, sasl: mechanism, etcd } = options;
   // Beside --etcd, the certificates are etcd's.
-  const tls = (etcd ? undefined : tlsFiles(options)) ?? (options.tls || mechanism === "aws-iam" ? {} : undefined);
+  const files = (etcd ? undefined : tlsFiles(options)) ?? (options.tls || mechanism === "aws-iam" ? {} : undefined);
+  const tls = options.plaintext ? { tls: false as const } : files && { tls: files };
   const { KAFKA_USERNAME, KAFKA_PASSWORD, NATS_USER, NATS_PASSWORD, NATS_TOKEN, NATS_CREDS } = process.env;
   if (!kafka)
     return {
       nats: {
         servers: addresses,
-        ...(tls && { tls }),
+        ...tls,
         ...(NATS_USER && { username: NATS_USER }),
         ...(NATS_PASSWORD && { password: secret("NATS_PASSWORD") }),
         ...(NATS_TOKEN && { token: secret("NATS_TOKEN") }),
@@ -105,7 +109,7 @@ function connectionTo(
   if (needsLogin && !(KAFKA_USERNAME && KAFKA_PASSWORD))
     throw new ExpectedError(`--sasl ${mechanism} needs a login: set KAFKA_USERNAME and KAFKA_PASSWORD`);
   const login = needsLogin && { username: KAFKA_USERNAME!, password: secret("KAFKA_PASSWORD") };
-  return { kafka: { brokers: addresses, ...(tls && { tls }), ...(mechanism && { sasl: { mechanism, ...login } }) } };
+  return { kafka: { brokers: addresses, ...tls, ...(mechanism && { sasl: { mechanism, ...login } }) } };
 }
 
 interface Located extends Pick<Part, "saw" | "says"> {

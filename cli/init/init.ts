@@ -40,8 +40,10 @@ export async function initCommand(named: string | undefined, given: InitOptions)
   const hasBrokers = (options.kafka ?? options.nats) !== undefined;
   if (options.kafka && options.nats) throw new ExpectedError("give either --kafka or --nats");
   if (options.sasl && !options.kafka) throw new ExpectedError("--sasl is for Kafka; add --kafka <address>");
-  if (!hasBrokers && (options.topic ?? options.tls))
-    throw new ExpectedError("--topic and --tls are for brokers; add --kafka <address> or --nats <address>");
+  if (!hasBrokers && (options.topic ?? options.tls ?? options.plaintext))
+    throw new ExpectedError(
+      "--topic, --tls and --plaintext are for brokers; add --kafka <address> or --nats <address>",
+    );
   const hasCluster = (options.kubeconfig ?? options.context ?? options.namespace) !== undefined;
   const looks = [
     ...(hasCluster ? [kubernetesPart(options.kubeconfig ?? true, options)] : []),

@@ -1,7 +1,7 @@
 import type { z } from "zod";
 import { BadSetting, exitCodes, ExpectedError, messageOf } from "../../runner/core/index.ts";
 import { environmentSchema } from "../../runner/environment/index.ts";
-import { deniedBy, type World } from "../../runner/platform/index.ts";
+import { deniedBy, plainEtcdLoginRefusals, type World } from "../../runner/platform/index.ts";
 import { howToGrant } from "../platform/granting.ts";
 import { withWorld } from "../platform/connect.ts";
 
@@ -40,6 +40,10 @@ export function together(name: string, parts: readonly Part[]): WrittenEnvironme
 export async function lookAt<T>(says: Part["says"], what: string, look: (world: World) => Promise<T>): Promise<T> {
   const { data: environment, error } = environmentSchema.safeParse({ name: "init", ...says });
   if (error) throw new ExpectedError(`${what}: ${error.issues[0]!.message}`);
+  if (plainEtcdLoginRefusals(environment).length > 0)
+    throw new ExpectedError(
+      `${what}: the password would be sent unencrypted; begin each address with https://, or accept that with http://`,
+    );
   return withWorld(environment, async (world) => {
     try {
       return await look(world);

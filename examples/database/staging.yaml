@@ -9,4 +9,7 @@ limits: { instances: 1 }
 roleLookups:                     # Patroni answers with 200 only on the primary
   primary: { among: { role: db }, url: "http://{address}:8008/primary" }
 postgres:                        # the address that your applications use, such as HAProxy's
-  bank: { url: "postgres://bank@db.example.com:5432/bank", password: "${env:BANK_PASSWORD}" }
+  bank:
+    url: postgres://bank@db.example.com:5432/bank
+    password: ${env:BANK_PASSWORD}
+    tls: {}                      # or { ca: ca.pem } for your own CA, or false for a server without TLS

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { positiveDuration, rate } from "../../scenarios/values.ts";
 import { keys, optionalText } from "./keys.ts";
-import { pemFile } from "./credential-settings.ts";
+import { pemFile, tlsOrFalse } from "./credential-settings.ts";
 
 /**
  * The `etcd` section of an environment file. Endpoints and the cluster id are accepted in the forms that etcdctl takes
@@ -82,8 +82,20 @@ export const etcdSchema = z
         context.addIssue({ code: "custom", path: ["endpoints", ...(isList ? [index] : [])], message: wrong.problem });
       return parts.filter((part) => typeof part === "string");
     });
+    const written = [etcd.endpoints].flat().flatMap((text) => text.split(","));
+    withoutScheme.set(
+      endpoints,
+      endpoints.filter((_, index) => !written[index]!.includes("://")),
+    );
     return { ...etcd, endpoints };
   });
+
+const withoutScheme = new WeakMap<readonly string[], readonly string[]>();
+
+/** The endpoints whose scheme the file leaves to firedrill. */
+export function endpointsWithoutScheme({ endpoints }: { readonly endpoints: readonly string[] }): readonly string[] {
+  return withoutScheme.get(endpoints) ?? [];
+}
 
 /** Adds a missing scheme: https if certificates are configured, otherwise http. */
 function endpointOf(text: string, hasTls: boolean): string | { readonly problem: string } {
@@ -112,20 +124,22 @@ const addresses = (example: string) =>
       error: `give a host and port for each, such as ${example}`,
     });
 
-const tls = z
-  .strictObject({
+const tls = tlsOrFalse(
+  z.strictObject({
     ca: pemFile("A PEM file with the CA that signed the brokers' certificates; by default Node's own"),
     cert: pemFile("A PEM file with the client certificate"),
     key: pemFile("A PEM file with its private key"),
-  })
-  .optional()
-  .describe("Enables TLS; use `{}` if a public CA signed the certificates")
+  }),
+)
+  .describe(
+    "Enables TLS; use `{}` if a public CA signed the certificates. That is the default for a login to another machine, which `false` sends unencrypted",
+  )
   .register(keys, { personal: true });
 
 const natsSchema = z.strictObject({
   servers: addresses("nats-0.example.com:4222")
     .describe("The addresses of the servers, as a list or separated by commas")
-    .register(keys, { is: "address", proxy: "never" }),
+    .register(keys, { is: "address", proxy: "never", tlsByDefault: true }),
   tls,
   username: optionalText.describe("A user, if the servers ask for one").register(keys, { is: "username" }),
   password: optionalText.describe("The password of that user").register(keys, { is: "secret" }),
@@ -136,7 +150,7 @@ const natsSchema = z.strictObject({
 const kafkaSchema = z.strictObject({
   brokers: addresses("broker-0.example.com:9092")
     .describe("The addresses of some brokers, as a list or separated by commas")
-    .register(keys, { is: "address", proxy: "never" }),
+    .register(keys, { is: "address", proxy: "never", tlsByDefault: true }),
   requestTimeout: positiveDuration
     .optional()
     .describe(

@@ -12,6 +12,9 @@ export function originOf(host: string): string | undefined {
 
 const text = () => z.string().min(1);
 export const pemFile = (description: string) => text().optional().describe(description).register(keys, { is: "path" });
+/** The key `tls` of a server whose login is encrypted by default. */
+export const tlsOrFalse = <Files extends z.ZodType>(files: Files) =>
+  z.union([files, z.literal(false)], { error: "give a map with ca, cert and key, all optional, or false" }).optional();
 const headerName = z
   .string()
   .regex(/^(?!(?:host|connection|content-length|transfer-encoding)$)[!#$%&'*+.^_`|~\w-]+$/i, {

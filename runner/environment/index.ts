@@ -12,7 +12,7 @@ export {
   type CommandSettings,
   type EtcdUse,
 } from "./command-settings.ts";
-export type { EventSettings, ObserversSettings } from "./connection-settings.ts";
+export { endpointsWithoutScheme, type EventSettings, type ObserversSettings } from "./connection-settings.ts";
 export {
   addressesIn,
   isLocalCode,
@@ -72,7 +72,7 @@ export {
 export { allowsLoss, etcdHistory, howToAllowLoss } from "./loss-settings.ts";
 export { type GrafanaSettings, type NotifySettings, type Occasion, type TelemetrySettings } from "./notify-settings.ts";
 export { approvalRule, outOfReachSchema, wallProbeName, wallsOf, type WallSide } from "./policy-settings.ts";
-export { parsePostgresUrl, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";
+export { parsePostgresUrl, postgresHosts, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";
 export { candidateFields, lookupOf, portOfLookup, withCandidates, type RoleLookup } from "./role-settings.ts";
 export { storeBucket, type StoreBucket } from "./store-settings.ts";
 export { missingPackages, moduleDigests, moduleHashes, moduleLinks } from "./module-files.ts";

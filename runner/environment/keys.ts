@@ -39,6 +39,8 @@ type Kind =
        * beside it, and the key `tls` says whether it is encrypted.
        */
       readonly connectionString?: true;
+      /** Without the key `tls` beside it, a login to another machine uses TLS. */
+      readonly tlsByDefault?: true;
     }
   /** An image, or a program on the platform's machines. Its default needs no trust. */
   | { readonly is: "program" }

@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { identifier, rate } from "../../scenarios/values.ts";
-import { pemFile } from "./credential-settings.ts";
+import { pemFile, tlsOrFalse } from "./credential-settings.ts";
 import { keys, optionalText } from "./keys.ts";
 
 export interface PostgresAddress {
@@ -21,12 +21,17 @@ export function parsePostgresUrl(url: string): PostgresAddress | undefined {
     : undefined;
 }
 
+/** The hosts of a valid URL, each with its port if it has one. */
+export function postgresHosts(url: string): string[] {
+  return url.split("/")[2]!.split(",");
+}
+
 const databaseSchema = z.strictObject({
   url: z
     .string()
     .refine((url) => !url.includes("?"), {
       error:
-        "leave out the parameters: in place of sslmode, add the key tls, as {} if a public CA signed the certificates",
+        "leave out the parameters: in place of sslmode, add the key tls, unless a public CA signed the certificates",
       abort: true,
     })
     .refine((url) => parsePostgresUrl(url) !== undefined, {
@@ -35,18 +40,21 @@ const databaseSchema = z.strictObject({
     .describe(
       "Such as `postgres://firedrill@db.example.com/drills`. Of several hosts, with commas, the primary is used",
     )
-    .register(keys, { is: "address", proxy: "never", connectionString: true, identifies: true }),
+    .register(keys, { is: "address", proxy: "never", connectionString: true, tlsByDefault: true, identifies: true }),
   username: optionalText.describe("The user, unless it is in the URL").register(keys, { is: "username" }),
   password: optionalText.describe("The password of that user").register(keys, { is: "secret" }),
-  tls: z
-    .strictObject({
-      ca: pemFile("A PEM file with the CA that signed the servers' certificates; by default Node's own"),
-      cert: pemFile("A PEM file with the client certificate"),
-      key: pemFile("A PEM file with its private key"),
-    })
-    .refine(({ cert, key }) => (cert === undefined) === (key === undefined), { error: "give both cert and key" })
-    .optional()
-    .describe("Enables TLS, and verifies the server's name; use `{}` if a public CA signed the certificates")
+  tls: tlsOrFalse(
+    z
+      .strictObject({
+        ca: pemFile("A PEM file with the CA that signed the servers' certificates; by default Node's own"),
+        cert: pemFile("A PEM file with the client certificate"),
+        key: pemFile("A PEM file with its private key"),
+      })
+      .refine(({ cert, key }) => (cert === undefined) === (key === undefined), { error: "give both cert and key" }),
+  )
+    .describe(
+      "Certificates. Connections use TLS and verify the server's name, unless this is `false`, or is left out while all hosts are on loopback",
+    )
     .register(keys, { personal: true }),
   schema: z
     .string()

@@ -1,6 +1,7 @@
 import { Refused, withDeadline, type Clock, type Grantor, type Inventory } from "../core/index.ts";
-import { addressesIn, isUrl, storeBucket, type Environment } from "../environment/index.ts";
+import { addressesIn, isUrl, postgresHosts, storeBucket, type Environment } from "../environment/index.ts";
 import { configuredEndpoints, isDenied } from "./aws/index.ts";
+import { tlsInForce } from "./default-tls.ts";
 import { etcdRefusals } from "./etcd/index.ts";
 import { isForbidden, versionOf, whoAreWe } from "./kubernetes/index.ts";
 import { isLoopback } from "./network.ts";
@@ -217,16 +218,16 @@ export async function unverifiedLinks(
   // A lab's addresses exist only inside its own namespaces.
   if (environment.enter) return [];
   // ssh verifies its servers by their host keys.
-  const named = addressesIn(environment)
-    .flatMap((one) =>
-      "connectionString" in one.declared
-        ? one.value
-            .split("/")[2]!
-            .split(",")
-            .map((value) => ({ ...one, value }))
-        : [one],
-    )
-    .filter(({ value, section, declared }) => !declared.sshArgument && (isUrl(value) || section["tls"] === undefined))
+  const all = addressesIn(environment).flatMap((one) =>
+    "connectionString" in one.declared ? postgresHosts(one.value).map((value) => ({ ...one, value })) : [one],
+  );
+  const hasTls = ({ name, section, declared }: (typeof all)[number]): boolean => {
+    if (!("tlsByDefault" in declared)) return section["tls"] !== undefined;
+    const addresses = all.flatMap((one) => (one.name === name ? one.value : []));
+    return tlsInForce(section, addresses) !== undefined;
+  };
+  const named = all
+    .filter((one) => !one.declared.sshArgument && (isUrl(one.value) || !hasTls(one)))
     .map(({ name, value }) => ({ by: name, text: value }));
   const aws = environment.aws ?? storeBucket(environment)?.access;
   const ofAws = aws && aws.endpoint === undefined ? await configuredEndpoints(aws, variables) : [];

@@ -60,6 +60,7 @@ export {
   type Identity,
   type KnownAs,
 } from "./identity.ts";
+export { plainEtcdLoginRefusals } from "./default-tls.ts";
 export { listManaged, managedReadActions } from "./managed.ts";
 export { hostOf, knock, linesOf, portOf, QueryRefused, workingFamilies, type AddressFilter } from "./network.ts";
 export * from "./postgres/index.ts";

@@ -7,15 +7,22 @@ import type { Probe } from "../kinds/index.ts";
 import { schemaOf, tableNameOf, type World } from "../platform/index.ts";
 
 /** The table's name is derived, so that an edited journal can't name any other table. */
-const recordSchema = z.object({ database: z.string(), schema: z.string(), run: z.string(), probe: z.string() });
+const recordSchema = z.object({
+  database: z.string(),
+  schema: z.string(),
+  run: z.string(),
+  probe: z.string(),
+  // Releases that only used TLS on request left this out, and their tables have to be reached as they were made.
+  hasDefaultTls: z.boolean().default(false),
+});
 
 /** An attempt on a server that hangs must leave time for the next, which may find a new primary. */
 const attemptTimeoutMs = 5_000;
 
 export const tableCleanup = {
   async undo(record, { world, clock, signal }) {
-    const { database, schema, ...owner } = recordSchema.parse(record);
-    const client = await (await world.postgres()).database(database);
+    const { database, schema, hasDefaultTls, ...owner } = recordSchema.parse(record);
+    const client = await (await world.postgres()).database(database, hasDefaultTls);
     const table = client.table({ environment: world.environment.name, ...owner }, schema);
     const state = await withDeadline(clock, attemptTimeoutMs, `postgres.${database}`, (one) => table.drop(one), signal);
     if (state === "ours") return `dropped the table ${table.name}`;

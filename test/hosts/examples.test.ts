@@ -21,6 +21,9 @@ function follow(page: string, hosts: Hosts, reader: Reader = {}): Promise<string
       "db-3.example.com": addresses.m3,
       "db-{1,2,3}.example.com": `{${addresses.m1},${addresses.m2},${addresses.m3}}`,
       "db.example.com": addresses.app,
+      // The rig's PostgreSQL has no certificate.
+      "tls: {}": "tls: false",
+      "tls: { ca: ca.pem }": "tls: false",
       ...reader.replace,
     },
   });

@@ -19,6 +19,7 @@ import { hostOf } from "../network.ts";
 import type { EventLog, OnPublished, PublishedEvent } from "./event-log.ts";
 import { readStream } from "./nats-reader.ts";
 import { keptStreams, listConsumers, metaGroupOf, stateOfStreams } from "./nats-state.ts";
+import { defaultTlsAdvice, tlsInForce } from "../default-tls.ts";
 import { causesOf, tlsRefusal } from "./refusals.ts";
 import { retryUntil } from "./retry.ts";
 
@@ -98,7 +99,8 @@ export async function connectNats(
 }
 
 async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<NatsConnection> {
-  const { servers, username, password, token, credentials, tls } = settings;
+  const { servers, username, password, token, credentials } = settings;
+  const tls = tlsInForce(settings, servers);
   try {
     const options: ConnectionOptions = {
       servers,
@@ -130,12 +132,14 @@ async function dial(settings: NatsSettings, name: string, mask: Mask): Promise<N
     const at = servers.join(", ");
     // With TLS 1.3 our certificate is refused after the handshake, and the library drops that error.
     const hint = tls && error instanceof TimeoutError ? " (or it requires a client certificate that it trusts)" : "";
+    const tlsAdvice = defaultTlsAdvice("events.nats", settings, servers);
+    const lacksTls = tlsAdvice !== undefined && /\btls\b/i.test(messageOf(error));
     const problem =
       error instanceof AuthorizationError
         ? `NATS at ${at} refuses the login: wrong password, token or credentials (${error.message})`
-        : `NATS can't be reached at ${at}: ${messageOf(error)}${hint}`;
+        : `NATS can't be reached at ${at}: ${messageOf(error)}${hint}${lacksTls ? `; ${tlsAdvice}` : ""}`;
     throw (
-      tlsRefusal(error, `NATS at ${at}`, "events.nats") ??
+      tlsRefusal(error, `NATS at ${at}`, "events.nats", tlsAdvice) ??
       new BadSetting(problem, "check events.nats", undefined, { cause: error })
     );
   }

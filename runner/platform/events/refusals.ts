@@ -8,8 +8,11 @@ export function causesOf(error: unknown): Error[] {
   return [error, ...inner.flatMap(causesOf)];
 }
 
-/** @param key the part of the environment file, such as `events.kafka` */
-export function tlsRefusal(error: unknown, server: string, key: string): BadSetting | undefined {
+/**
+ * @param key the part of the environment file, such as `events.kafka`
+ * @param ofDefault the advice if TLS was only used by default
+ */
+export function tlsRefusal(error: unknown, server: string, key: string, ofDefault?: string): BadSetting | undefined {
   const cause = causesOf(error).find(isOfTls);
   if (!cause) return undefined;
   const message = messageOf(cause);
@@ -22,5 +25,5 @@ export function tlsRefusal(error: unknown, server: string, key: string): BadSett
         : message.includes("certificate")
           ? [`the certificate of ${server} is not trusted (${message})`, `check ${key}.tls.ca`]
           : [`the TLS handshake with ${server} failed (${message.trim()})`, `check ${key}.tls`];
-  return new BadSetting(problem, advice, undefined, { cause });
+  return new BadSetting(ofDefault === undefined ? problem : `${problem}; ${ofDefault}`, advice, undefined, { cause });
 }

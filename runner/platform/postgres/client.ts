@@ -8,7 +8,8 @@ import {
   withDeadline,
   type Clock,
 } from "../../core/index.ts";
-import { parsePostgresUrl, type PostgresSettings } from "../../environment/index.ts";
+import { parsePostgresUrl, postgresHosts, type PostgresSettings } from "../../environment/index.ts";
+import { defaultTlsAdvice, tlsInForce } from "../default-tls.ts";
 import type { DnsClient } from "../network.ts";
 import { isOfTls, readPem, whyUnusable } from "../tls.ts";
 import { escapeIdentifier, escapeLiteral, type Connection } from "./connection.ts";
@@ -30,8 +31,11 @@ export interface PostgresDatabase {
 }
 
 export interface PostgresClient {
-  /** @throws ExpectedError if the environment doesn't have it, or its certificates can't be read */
-  database(name: string): Promise<PostgresDatabase>;
+  /**
+   * @param hasDefaultTls false to use TLS only if the environment has the key `tls`
+   * @throws ExpectedError if the environment doesn't have it, or its certificates can't be read
+   */
+  database(name: string, hasDefaultTls?: boolean): Promise<PostgresDatabase>;
   close(): void;
 }
 
@@ -44,16 +48,19 @@ export function connectPostgres(
 ): PostgresClient {
   const pools = new Map<string, Pool>();
   return {
-    async database(name) {
+    async database(name, hasDefaultTls = true) {
       const key = `postgres.${name}`;
       if (!Object.hasOwn(section, name)) throw new ExpectedError(`the environment file has no ${key}`);
       const settings = section[name]!;
       const { url, username, password, maxConnections = defaultMaxConnections } = settings;
-      const tls = settings.tls && (await secureContextOf(settings.tls, `${key}.tls`));
+      const hosts = postgresHosts(url);
+      const files = hasDefaultTls ? tlsInForce(settings, hosts) : settings.tls || undefined;
+      const tls = files && (await secureContextOf(files, `${key}.tls`));
+      const poolKey = `${name} ${files ? "tls" : "plain"}`;
       const pool =
-        pools.get(name) ??
+        pools.get(poolKey) ??
         new Pool({ ...parsePostgresUrl(url)!, user: username!, password, tls, maxConnections, dns, clock });
-      pools.set(name, pool);
+      pools.set(poolKey, pool);
       return {
         async check() {
           const problem = await withDeadline(clock, checkTimeoutMs, key, (signal) =>
@@ -63,7 +70,7 @@ export function connectPostgres(
                 : whyNoTable(schemaOf(settings), primary!, signal),
             ),
           ).catch((error: unknown) => {
-            throw connectionError(error, key, url);
+            throw connectionError(error, key, url, defaultTlsAdvice(key, settings, hosts));
           });
           if (problem !== undefined) throw new Refused([`${key}: ${problem}`]);
         },
@@ -77,7 +84,10 @@ export function connectPostgres(
   };
 }
 
-async function secureContextOf(files: NonNullable<PostgresSettings["tls"]>, setting: string): Promise<SecureContext> {
+async function secureContextOf(
+  files: Exclude<PostgresSettings["tls"], false | undefined>,
+  setting: string,
+): Promise<SecureContext> {
   const [ca, cert, key] = await Promise.all(
     (["ca", "cert", "key"] as const).map(async (one) => files[one] && readPem(files[one], `${setting}.${one}`)),
   );
@@ -109,14 +119,14 @@ async function whyNoTable(schema: string, connection: Connection, signal: AbortS
 }
 
 /** Only what may pass by itself is inconclusive, and so tried again. */
-function connectionError(error: unknown, key: string, url: string): ExpectedError {
+function connectionError(error: unknown, key: string, url: string, tlsAdvice: string | undefined): ExpectedError {
   const why = error instanceof DeadlineExceeded ? "no answer" : messageOf(error);
-  const remedy = remedyFor(error, key);
+  const remedy = remedyFor(error, key, tlsAdvice);
   const message = `${key} (${url}) can't be used: ${why}`;
   return remedy ? new ExpectedError(`${message}; ${remedy}`) : new ExpectedError(message, exitCodes.inconclusive);
 }
 
-function remedyFor(error: unknown, key: string): string | undefined {
+function remedyFor(error: unknown, key: string, tlsAdvice = `check ${key}.tls`): string | undefined {
   if (!(error instanceof PostgresRefusal)) return undefined;
   const { code, message } = error;
   // PgBouncer has one code for all its errors.
@@ -125,5 +135,5 @@ function remedyFor(error: unknown, key: string): string | undefined {
   if (code === "28000") return `check the user, ${key}.tls and the server's pg_hba.conf`;
   if (code === "3D000" || code === "42501") return `check the database in ${key}.url, and the user's rights there`;
   if (code === readOnlyCode) return `give an address that leads to the primary, or all hosts, in ${key}.url`;
-  return isOfTls(error) || message.includes("SSL") ? `check ${key}.tls` : undefined;
+  return isOfTls(error) || message.includes("SSL") ? tlsAdvice : undefined;
 }

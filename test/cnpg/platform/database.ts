@@ -134,7 +134,7 @@ export function databaseIn(namespace: Namespace, address: string): Database {
       const among = { namespace: namespace.name, owner: "cluster/db" };
       const settings = {
         roleLookups: { primary: { among, label: { "cnpg.io/instanceRole": "primary" } } },
-        postgres: { app: { url, password: `\${file:${user.write("password", password)}}` } },
+        postgres: { app: { url, tls: false, password: `\${file:${user.write("password", password)}}` } },
       };
       appendFileSync(join(user.folder, "environments/default.yaml"), stringify(settings));
       await user.expectExit(0, "trust", "environments/default.yaml", "--yes");

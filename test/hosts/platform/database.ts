@@ -68,7 +68,7 @@ create table payments (id text not null, key text unique);`;
     ...hosts,
     environment: {
       ...hosts.environment,
-      postgres: { bank: { url: postgresUrl, password: postgresPassword } },
+      postgres: { bank: { url: postgresUrl, tls: false, password: postgresPassword } },
       roleLookups: { primary: { among: { role: "db" }, url: "http://{address}:8008/primary" } },
     },
     reset,

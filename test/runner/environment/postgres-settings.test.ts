@@ -38,12 +38,13 @@ describe("the postgres section of an environment file", () => {
       }));
   }
 
-  it("counts each remote host as unverified, unless it has tls", async () => {
+  it("counts each remote host as unverified, only with tls: false", async () => {
     const linksOf = async (settings: object) => {
       const { environment } = await parse({ url: "postgres://kim@localhost:1,db.example.com:2/db", ...settings });
       return (await unverifiedLinks({ environment, kubernetes: () => assert.fail() }, {})).map(({ says }) => says);
     };
-    assert.deepEqual(await linksOf({}), ["postgres.main.url is db.example.com:2, without TLS"]);
+    assert.deepEqual(await linksOf({ tls: false }), ["postgres.main.url is db.example.com:2, without TLS"]);
+    assert.deepEqual(await linksOf({}), []);
     assert.deepEqual(await linksOf({ tls: {} }), []);
   });
 });

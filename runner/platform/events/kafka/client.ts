@@ -1,6 +1,7 @@
 import { AclOperations, type ConnectionOptions } from "@platformatic/kafka";
 import { ExpectedError, messageOf, type Clock } from "../../../core/index.ts";
 import type { EventSettings } from "../../../environment/index.ts";
+import { defaultTlsAdvice, tlsInForce } from "../../default-tls.ts";
 import { hostOf } from "../../network.ts";
 import { readPem } from "../../tls.ts";
 import type { EventLog, TopicDescription } from "../event-log.ts";
@@ -43,7 +44,7 @@ export async function connectKafka(
     .map((url) => ({ host: hostOf(url), port: Number(url.port) }));
   const cluster = new Cluster(connections, bootstrap, clock);
   const unreachable = (error: unknown): never => {
-    throw connectionError(error, settings.brokers);
+    throw connectionError(error, settings.brokers, defaultTlsAdvice("events.kafka", settings, settings.brokers));
   };
   // Nothing is measured yet, and a busy broker's first TLS handshake can take seconds.
   const greet = (attempts: number): Promise<unknown> =>
@@ -91,9 +92,11 @@ export async function connectKafka(
 }
 
 async function accessOf(
-  { tls, sasl }: KafkaSettings,
+  settings: KafkaSettings,
   token: () => Promise<string>,
 ): Promise<Pick<ConnectionOptions, "tls" | "sasl">> {
+  const { sasl } = settings;
+  const tls = tlsInForce(settings, settings.brokers);
   const read = async (part: "ca" | "cert" | "key") =>
     tls?.[part] === undefined ? undefined : readPem(tls[part], `events.kafka.tls.${part}`);
   const [ca, cert, key] = await Promise.all([read("ca"), read("cert"), read("key")]);

@@ -29,7 +29,7 @@ export function failureOf(error: unknown): FailureKind {
 }
 
 /** Why no broker let us in. */
-export function connectionError(error: unknown, brokers: readonly string[]): BadSetting {
+export function connectionError(error: unknown, brokers: readonly string[], tlsAdvice?: string): BadSetting {
   const at = brokers.join(", ");
   const bad = (problem: string, key: string) => new BadSetting(problem, `check ${key}`, undefined, { cause: error });
   const causes = causesOf(error);
@@ -38,9 +38,10 @@ export function connectionError(error: unknown, brokers: readonly string[]): Bad
     return bad(`Kafka at ${at} doesn't offer this SASL mechanism`, "events.kafka.sasl.mechanism");
   if (has("SASL_AUTHENTICATION_FAILED"))
     return bad(`Kafka at ${at} refuses the login: wrong username, password or IAM identity`, "events.kafka.sasl");
-  const hint = failureOf(error) === "reset" ? " (its listener may need other tls or sasl settings)" : "";
+  const hint =
+    failureOf(error) === "reset" ? ` (${tlsAdvice ?? "its listener may need other tls or sasl settings"})` : "";
   return (
-    tlsRefusal(error, `Kafka at ${at}`, "events.kafka") ??
+    tlsRefusal(error, `Kafka at ${at}`, "events.kafka", tlsAdvice) ??
     bad(`Kafka can't be reached at ${at}: ${reasonOf(error).replace(/\.$/, "")}${hint}`, "events.kafka")
   );
 }

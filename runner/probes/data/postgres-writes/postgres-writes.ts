@@ -59,7 +59,7 @@ export default defineWritesProbe<Settings>({
     return {
       rateLimit: { setting: `postgres.${name}.maxRate`, max: maxRate, perSecond: spec.rate * (spec.retries + 1) },
       warnings:
-        world.environment.watchdog?.job && (tls?.ca ?? tls?.cert)
+        world.environment.watchdog?.job && tls && (tls.ca ?? tls.cert)
           ? [
               `needs the files of postgres.${name}.tls, which the watchdog's Job may lack; after a crash, drop its table with ${advice("recover --sweep")}`,
             ]
@@ -75,8 +75,9 @@ export default defineWritesProbe<Settings>({
       run: run.id,
       probe,
     });
-    const record = { database: database.name, schema: schemaOf(database), run: run.id, probe };
-    if (Object.values(record).some((text) => world.mask.text(text) !== text))
+    const names = { database: database.name, schema: schemaOf(database), run: run.id, probe };
+    const record = { ...names, hasDefaultTls: true };
+    if (Object.values(names).some((text) => world.mask.text(text) !== text))
       throw new ExpectedError(
         `probe ${probe} could not find its table after a crash, as its own or its database's name contains a secret; change one of the two`,
       );
