@@ -11,7 +11,7 @@ const against = {
 
 export const verify = command({
   takes: "[run]",
-  help: "check whether the record of a run or game day (by name, folder or journal; all in --out by default) has been modified, truncated or extended, and who signed it; exits with 1 if it finds a change",
+  help: "check whether the record of a run or game day (by name, folder or journal; all in --out by default) has been modified, truncated or extended, and who signed it; exits with 1 if it finds a change, and with 4 if no trusted key or receipt vouches for it",
   options: {
     signers,
     against,

@@ -7,6 +7,11 @@ import { runNames } from "../../runner/recovery/index.ts";
 interface KnownReceipts {
   readonly brought: readonly Receipt[];
   of(folder: string): (run: string | null) => Receipt[];
+  /**
+   * How many of a record's lines have a receipt that this machine has kept or the user has brought. One in a later run
+   * doesn't count: whoever can rewrite a run can rewrite the next.
+   */
+  trustedLines(folder: string, run: string | null): number;
   /** One for each run or day that isn't in `here`. */
   without(here: ReadonlySet<string>): Receipt[];
 }
@@ -30,6 +35,11 @@ export async function knownReceipts(
     // Also by folder: a rewritten journal may claim any name.
     of: (folder) => (run) =>
       [...new Set([folder, run ?? folder])].flatMap((name) => byRun.get(name) ?? []).concat(kept.get(folder) ?? []),
+    trustedLines: (folder, run) =>
+      Math.max(
+        0,
+        ...[...brought.filter((one) => one.run === run), ...(kept.get(folder) ?? [])].map(({ lines }) => lines),
+      ),
     without: (here) => [
       ...new Map(
         [...kept.values(), ...byRun.values()].flatMap(([first]) =>

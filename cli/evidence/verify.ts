@@ -5,6 +5,7 @@ import { recordWords, verifiedInWords, verifiedText } from "../../reports/words/
 import { dayFileName } from "../../runner/campaigns/index.ts";
 import { count, exitCodes, ExpectedError, messageOf, type ExitCode } from "../../runner/core/index.ts";
 import {
+  hasOnlyNotificationsAfter,
   journalFileName,
   previousOf,
   receiptOf,
@@ -28,7 +29,7 @@ const asJson = (data: object): string => JSON.stringify({ schemaVersion: 1, ...d
 
 /**
  * @param name a run or game day by name, folder or journal; all in `--out` by default
- * @returns 0 if no change was found, 1 if one was, 4 if a record can't be checked against `--against`
+ * @returns 1 if a change was found; else 0 if a trusted key or receipt vouches for each record, and 4 if not
  */
 export async function verifyCommand(name: string | undefined, options: VerifyOptions): Promise<ExitCode> {
   const { out } = options;
@@ -74,6 +75,19 @@ function journalIn(folder: string): string | undefined {
   return [journalFileName, dayFileName].map((file) => join(folder, file)).find((path) => existsSync(path));
 }
 
+/** Anybody can recompute hashes and sign with a key of their own, so only a trusted key or receipt verifies a record. */
+function withTrust(
+  journal: string,
+  record: VerifiedRun,
+  trustedLines: number,
+): VerifiedRun & { readonly verified: boolean } {
+  const { changes, signature, notes } = record;
+  if (changes.length > 0) return { ...record, verified: false };
+  const verified =
+    typeof signature?.signer === "string" || (trustedLines > 0 && hasOnlyNotificationsAfter(journal, trustedLines));
+  return { ...record, verified, notes: verified ? notes : [...notes, recordWords.notVerified(trustedLines)] };
+}
+
 async function verifyOne(journal: string, { signers, against, json }: VerifyOptions): Promise<ExitCode> {
   const folder = resolve(statSync(journal).isDirectory() ? journal : dirname(journal));
   const known = await knownReceipts(dirname(folder), against);
@@ -87,14 +101,11 @@ async function verifyOne(journal: string, { signers, against, json }: VerifyOpti
     ...(previous && !before ? [recordWords.previousMissing(previous.run)] : []),
     ...(isUnknown ? [recordWords.noReceipt(against)] : []),
   ];
-  const verified = {
-    ...own,
-    notes,
-    changes: [...own.changes, ...(whyNot ? [recordWords.previousChanged(previous.run, whyNot)] : [])],
-  };
+  const changes = [...own.changes, ...(whyNot ? [recordWords.previousChanged(previous.run, whyNot)] : [])];
+  const verified = withTrust(journal, { ...own, notes, changes }, known.trustedLines(basename(folder), own.run));
   print(json ? asJson(verified) : verifiedText(verified, basename(folder)));
   if (verified.changes.length > 0) return exitCodes.broken;
-  return isUnknown ? exitCodes.inconclusive : exitCodes.held;
+  return isUnknown || !verified.verified ? exitCodes.inconclusive : exitCodes.held;
 }
 
 async function verifyAll(
@@ -102,11 +113,12 @@ async function verifyAll(
   { out, signers, against, json }: VerifyOptions,
 ): Promise<ExitCode> {
   const known = await knownReceipts(out, against);
-  const records: (Pick<VerifiedRun, "run" | "changes" | "notes"> & { folder: string })[] = [];
+  const records: (Pick<VerifiedRun, "run" | "changes" | "notes"> & { folder: string; verified: boolean })[] = [];
   for (const journal of journals) {
     const folder = basename(dirname(journal));
     try {
-      records.push({ folder, ...verifiedInWords(await verifyRun(journal, signers, known.of(folder))) });
+      const own = verifiedInWords(await verifyRun(journal, signers, known.of(folder)));
+      records.push({ folder, ...withTrust(journal, own, known.trustedLines(folder, own.run)) });
     } catch (error) {
       // A run that crashed before its first line has nothing to verify; but one with a receipt once had more, and one
       // that must be signed may have.
@@ -114,6 +126,7 @@ async function verifyAll(
       records.push({
         folder,
         run: null,
+        verified: false,
         ...(signers !== undefined || known.of(folder)(null).length > 0
           ? { changes: [error.message], notes: [] }
           : { changes: [], notes: [error.message] }),
@@ -122,6 +135,7 @@ async function verifyAll(
   }
   const missing = known.without(new Set(records.map(({ run, folder }) => run ?? folder)));
   const changed = records.filter(({ changes }) => changes.length > 0);
+  const unverified = records.filter(({ changes, verified }) => changes.length === 0 && !verified);
   const unknown =
     against === undefined ? [] : records.filter(({ run }) => !known.brought.some((receipt) => receipt.run === run));
   const all = records.map((one) =>
@@ -129,7 +143,7 @@ async function verifyAll(
   );
   const noted = all.flatMap(({ folder, notes }) => notes.map((note) => ({ folder, note })));
   const lines = [
-    `${count(records.length, "record")} in ${out}: ${changed.length} changed${missing.length > 0 ? `; ${missing.length} more missing` : ""}`,
+    `${count(records.length, "record")} in ${out}: ${changed.length} changed${unverified.length > 0 ? `, ${unverified.length} not verified` : ""}${missing.length > 0 ? `; ${missing.length} more missing` : ""}`,
     ...changed.flatMap(({ folder, changes }) => [`${folder}: CHANGED`, ...changes.map((change) => `  ${change}`)]),
     ...missing.map((receipt) => `${receipt.run}: ${recordWords.missing(receipt)}`),
     ...[...Map.groupBy(noted, ({ note }) => note)].map(
@@ -138,7 +152,7 @@ async function verifyAll(
   ];
   print(json ? asJson({ records: all, missing }) : lines.join("\n"));
   if (changed.length > 0) return exitCodes.broken;
-  return unknown.length > 0 || missing.some((one) => known.brought.includes(one))
+  return unknown.length + unverified.length > 0 || missing.some((one) => known.brought.includes(one))
     ? exitCodes.inconclusive
     : exitCodes.held;
 }

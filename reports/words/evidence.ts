@@ -11,7 +11,8 @@ const proofWords = {
 export function recordOf({ record: { changes, proof, signature } }: Pick<TestedRun, "record">): string {
   if (changes.length > 0) return `CHANGED: ${changes.join("; ")}`;
   if (proof !== "signature") return proofWords[proof];
-  return `signed by ${signature?.signer ?? signature?.key ?? "a key"}${signature?.expired ? ", whose key has since expired" : ""}`;
+  const unchecked = `the key ${signature?.key}, whose owner was not checked`;
+  return `signed by ${signature?.signer ?? unchecked}${signature?.expired ? ", whose key has since expired" : ""}`;
 }
 
 export const stateWords: Readonly<Record<WeaknessFound["state"], string>> = {
@@ -45,6 +46,10 @@ export function caveats({ runs, days, findings }: Evidence): string[] {
     some(
       "are not signed: whoever could write to their folders could change them undetected",
       ({ record }) => record.changes.length === 0 && record.proof !== "signature",
+    ),
+    some(
+      "are signed with a key whose owner was not checked: anybody could have rewritten and signed them",
+      ({ record }) => record.changes.length === 0 && record.signature?.signer === null,
     ),
     some(
       "are signed with a key that has since expired: whoever still has it could have backdated them",
@@ -123,18 +128,35 @@ export const recordWords = {
   missing: ({ from }: Receipt) => `it is missing, so it can't be verified; there is a receipt ${from}`,
   previousMissing: (run: string) => `the run before it, ${run}, is missing and can't be verified`,
   previousChanged: (run: string, why: RecordFinding) => `the run before it, ${run}: ${recordFinding(why)}`,
+  notVerified: (trustedLines: number) =>
+    `no trusted key or receipt vouches for ${trustedLines > 0 ? `what follows line ${trustedLines}` : "it"}; add --signers <file> or --against <receipts>`,
   noReceipt: (against: string | undefined, run = "it") => `${against} has no receipt for ${run}`,
 };
 
 export function verifiedText(
-  { run, lines, changes, proof, signature, receipts = [], notes }: VerifiedRun,
+  {
+    run,
+    lines,
+    changes,
+    proof,
+    signature,
+    receipts = [],
+    notes,
+    verified,
+  }: VerifiedRun & { readonly verified: boolean },
   folder: string,
 ): string {
   const signer =
     signature &&
     `signed up to line ${signature.lines} by ${signature.signer === null ? "the key" : `${signature.signer}, key`} ${signature.key}`;
+  const unverified =
+    proof === "signature"
+      ? "NOT VERIFIED: anybody may own the key that signed it"
+      : `NOT VERIFIED: ${proofWords[proof]}`;
+  const unchanged =
+    typeof signature?.signer === "string" ? proofWords.signature : "unchanged since its receipt was made";
   return [
-    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : proofWords[proof]} (${lines} lines)`,
+    `${run ?? folder}: ${changes.length > 0 ? "CHANGED" : verified ? unchanged : unverified} (${lines} lines)`,
     ...changes.map((change) => `  ${change}`),
     ...(signer === null ? [] : [`  ${signer}`]),
     ...receipts.map((receipt) => `  up to line ${receipt.lines} it matches the receipt ${receipt.from}`),

@@ -82,7 +82,7 @@ export {
   type ShadowDifference,
   type Trouble,
 } from "./run-facts.ts";
-export { fileHash, verifyRun, type RecordFinding, type VerifiedRun } from "./verify-run.ts";
+export { fileHash, hasOnlyNotificationsAfter, verifyRun, type RecordFinding, type VerifiedRun } from "./verify-run.ts";
 export {
   evidenceSchema,
   notReplacedSchema,

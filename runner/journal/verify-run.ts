@@ -87,6 +87,16 @@ export async function verifyRun(
   };
 }
 
+/** Whether only notifications follow this many lines. They carry the receipt, so no receipt of a run covers them. */
+export function hasOnlyNotificationsAfter(folder: string, lines: number): boolean {
+  let seen = 0;
+  for (const { line } of linesOf(journalPath(folder))) {
+    seen += 1;
+    if (seen > lines && parseEntry(line)?.type !== "notification") return false;
+  }
+  return true;
+}
+
 function whyUntrusted({ lines }: JournalCheck, signature: JournalSignature | null, signers: string): RecordFinding[] {
   if (!signature) return [{ code: "signature-missing", signers }];
   if (signature.signer === null) return [{ code: "key-unknown", key: signature.key, signers }];

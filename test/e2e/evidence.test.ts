@@ -31,12 +31,14 @@ describe("what an auditor gets", () => {
   /** An otherwise invisible forgery: a bad answer turned good. */
   const forge = (): void => writeFileSync(journal(), readFileSync(journal(), "utf8").replace(/,"b","[^"]*"/, ',"g"'));
 
-  it("verify exits with 0 for an intact run, 1 for a modified one, and 2 for none", async () => {
+  it("verify exits with 0 for an intact run, 4 without trusted keys, 1 for a modified one, and 2 for none", async () => {
     const whole = await answers(0, "verify", run, "--out", runs, "--signers", join(folder, "signers"));
     assert.match(
       whole.stdout,
       /: unchanged since it was signed \(112 lines\)\n {2}signed up to line 112 by drills@example\.com, key SHA256:/,
     );
+    const unchecked = await answers(4, "verify", run, "--out", runs);
+    assert.match(unchecked.stdout, /: NOT VERIFIED: anybody may own the key that signed it/);
     forge();
     const { stdout } = await answers(1, "verify", run, "--out", runs);
     assert.match(stdout, /CHANGED.*\n {2}line \d+ was changed or added\n {2}journal\.112\.sig does not match/);

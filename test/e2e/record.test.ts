@@ -128,10 +128,24 @@ describe("the record of runs", function () {
 
   it("says what it can't verify in a folder of runs, and doesn't take an empty journal for signed", async () => {
     cut(second);
-    assert.match(await elsewhere(0, "verify"), new RegExp(`\\nnote on ${second}: `));
+    assert.match(await elsewhere(4, "verify"), new RegExp(`0 changed, 2 not verified\\n[^]*note on ${second}: `));
     writeFileSync(at("runs", second, "journal.ndjson"), "");
     writeFileSync(at("signers"), "");
     assert.match(await elsewhere(1, "verify", "--signers", "signers"), new RegExp(`${second}: CHANGED`));
+  });
+
+  it("verifies a run by this machine's receipt, but not by that in a later run", async () => {
+    assert.match((await service.expect(0, "verify", first)).stdout, /: unchanged since its receipt was made/);
+    assert.match(await elsewhere(4, "verify", first), /: NOT VERIFIED: [^]*add --signers <file> or --against/);
+  });
+
+  it("doesn't verify what was added after a receipt", async () => {
+    const path = at("runs", first, "journal.ndjson");
+    const whole = readFileSync(path);
+    cut(first);
+    writeFileSync(at("receipts.txt"), await elsewhere(0, "verify", first, "--receipts"));
+    writeFileSync(path, whole);
+    assert.match(await elsewhere(4, "verify", first, "--against", "receipts.txt"), /for what follows line 5;/);
   });
 
   it("detects a truncated earlier run through the next one", async () => {
@@ -154,7 +168,7 @@ describe("the record of runs", function () {
   it("names a missing run without calling it tampering", async () => {
     writeFileSync(at("receipts.txt"), await elsewhere(0, "verify", "--receipts"));
     rmSync(at("runs", first), { recursive: true });
-    assert.match(await elsewhere(0, "verify", second), new RegExp(`note: the run before it, ${first}, is missing`));
+    assert.match(await elsewhere(4, "verify", second), new RegExp(`note: the run before it, ${first}, is missing`));
     assert.match(
       await elsewhere(4, "verify", "--against", "receipts.txt"),
       new RegExp(`0 changed; 1 more missing\\n${first}: it is missing`),

@@ -72,7 +72,7 @@ describe("the examples on hosts", function () {
         "10.0.0.": addresses.m1.replace(/\d+$/, ""),
         "user: drills": "user: root",
         "firedrill@": "bank@",
-        '/drills"': '/bank"',
+        "/drills\n": "/bank\n",
         ...confirmed("run primary-cut-off"),
       },
     });

@@ -170,7 +170,7 @@ describe("a stored run of the released version", () => {
 
   it("is called unsigned, never tampered with", async () => {
     for (const run of runs) {
-      const { stdout } = await expectExit(0, "verify", join(folder, run));
+      const { stdout } = await expectExit(4, "verify", join(folder, run));
       assert.match(stdout, /: no signature and no hashes: it can't be verified/);
     }
   });

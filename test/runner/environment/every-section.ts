@@ -9,6 +9,7 @@ export const everySection = {
   windows: [{ days: ["mon"], from: "09:00", to: "17:00" }],
   blackouts: [{ from: "2030-12-24", to: "2030-12-26", why: "holidays" }],
   optIn: { tags: { drills: "allowed" } },
+  allowLoss: ["etcd-history"],
   deny: { names: ["vault-*"], labels: { tier: ["data", "keys"] } },
   aws: {
     region: "eu-west-1",
