@@ -38,7 +38,7 @@ export function aclsFor(rights: readonly EventRight[]): Acl[] {
 /** @param isAlone otherwise it is all comments, so that `kubectl apply` can read the whole output */
 export function aclText(acls: readonly Acl[], { events }: Environment, isAlone: boolean): string {
   const { brokers, sasl, tls } = events!.kafka!;
-  const user = sasl?.username ?? (sasl ? "<role>" : tls?.cert ? "<subject of the certificate>" : "ANONYMOUS");
+  const user = sasl?.username ?? (sasl ? "<role>" : tls && tls.cert ? "<subject of the certificate>" : "ANONYMOUS");
   const start = ["kafka-acls.sh", "--bootstrap-server", brokers[0]!, "--add", "--allow-principal", `User:${user}`];
   const lines = acls.flatMap(({ resource, name, isPrefix, operations, neededFor }) => [
     ...(neededFor ? [`# Optional, for ${neededFor}:`] : []),
