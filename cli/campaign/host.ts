@@ -105,13 +105,13 @@ async function checkHealth(
   if (environment.enter && steppedInto() === undefined) {
     const { exitCode, printed, error } = await query(setup, ["status", "--health", ...flags], stop);
     if (printed && (exitCode === exitCodes.held || exitCode === exitCodes.inconclusive))
-      return printed as { problems: HealthProblem[] };
+      return printed as { problems: HealthProblem[]; unchecked: string[] };
     throw new ExpectedError(error);
   }
   // What it finds goes into the campaign's files, and may quote a server.
   try {
-    const { problems, inventory } = await healthCheck(environment, { out: setup.out, stop, warn: warnOnce });
-    return { problems: mask.data(problems), inventory };
+    const { problems, unchecked, inventory } = await healthCheck(environment, { out: setup.out, stop, warn: warnOnce });
+    return { ...mask.data({ problems, unchecked }), inventory };
   } catch (error) {
     throw new ExpectedError(mask.text(messageOf(error)));
   }

@@ -90,6 +90,9 @@ const storedSchema = z.object({
   retried: list(storedRun).default([]),
   notRun: list(z.object({ drill: text, round: number, why: text })),
   notWhole: list(text),
+  health: z
+    .object({ state: z.enum(["healthy", "unhealthy", "unknown"]), unchecked: list(text) })
+    .default({ state: "unknown", unchecked: [] }),
   comparison: z
     .object({
       baseline: text,

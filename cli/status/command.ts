@@ -4,7 +4,7 @@ export const status = command({
   help: "show what is running, the last verdicts, and whether a fault is in force; or the platform's health, or its locks",
   options: {
     health: {
-      help: "check that the platform is healthy: etcd members healthy, groups as large as they should be, nodes and workloads ready",
+      help: "check that the platform is healthy: etcd members in agreement, groups at their size, nodes and workloads ready, health checks passed",
       conflicts: ["locks", "breakLock"],
     },
     locks: {

@@ -15,7 +15,15 @@ import {
 } from "../../runner/campaigns/index.ts";
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { journalFileName, partsOfRunName, readJournal } from "../../runner/journal/index.ts";
-import { holdText, isBetweenRuns, isOver, waitersOf, runNames, type LockRecord } from "../../runner/recovery/index.ts";
+import {
+  holdText,
+  isBetweenRuns,
+  isLocal,
+  isOver,
+  runNames,
+  waitersOf,
+  type LockRecord,
+} from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import { follow, newProgress } from "../live/progress.ts";
@@ -33,7 +41,7 @@ import { checkOpenFaults, hasEndedLab, searchPlatform, type PlatformSearch } fro
 
 /**
  * Read-only.
- * @returns 0 if nothing is broken, 6 if something is, 4 if that is unknown
+ * @returns 0 if nothing is broken, 6 if something is, 4 if that is unknown, as when no platform was searched
  */
 export async function statusCommand(options: OptionsOf<typeof declared>): Promise<number> {
   const out = (options.out === defaultOut.default && (await outOfSchedule(options.state))) || options.out;
@@ -119,7 +127,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   if (options.json) printJson(status);
   else process.stdout.write(visibleLines(statusText(status, terminalColumns(process.stdout))));
   if (broken.length > 0) return exitCodes.notUndone;
-  return status.unknown.length > 0 ? exitCodes.inconclusive : exitCodes.held;
+  return status.unknown.length > 0 || !search.environment ? exitCodes.inconclusive : exitCodes.held;
 }
 
 /** Where a schedule put its last run. Its scheduler often runs in another folder than whoever asks. */
@@ -131,9 +139,11 @@ async function outOfSchedule(state: string | undefined): Promise<string | undefi
 async function scheduleStatus(folder: string): Promise<NonNullable<Status["schedule"]>> {
   const records = await readRecords(folder);
   const held = await stateLockStore(folder, realClock).read();
-  const atWork = held !== undefined && !isOver(held, realClock);
+  const atWork = held !== undefined && lives(held);
   return {
-    scheduler: atWork ? { pid: held.pid, host: held.host, since: held.since } : null,
+    scheduler: atWork
+      ? { pid: held.pid, host: held.host, since: held.since, ...(!isLocal(held) && { lastSeen: held.renewed }) }
+      : null,
     next: nextSlots(records, realClock.wall()),
     open: stateOf(records).open.map(({ claimed }) => claimed.slot),
   };
@@ -210,13 +220,14 @@ export function statusText(
 ): string {
   const or = (texts: readonly string[], none: string): readonly string[] => (texts.length > 0 ? texts : [none]);
   const { scheduler, next = [], open = [] } = schedule ?? {};
-  const running = scheduler
-    ? `running: process ${scheduler.pid} on ${scheduler.host}, since ${scheduler.since}`
-    : "not running";
   const lines = Object.entries({
     "on hold":
       holds?.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: ${advice("stop --release")}`) ?? [],
-    ...(schedule && { scheduler: [running], "next slots": or(next.map(slotText), "none"), unfinished: open }),
+    ...(schedule && {
+      scheduler: [statusWords.scheduler(scheduler)],
+      "next slots": or(next.map(slotText), "none"),
+      unfinished: open,
+    }),
     "last verdicts": or(last.map(statusWords.last), "no runs yet"),
     "under way": [...campaigns.map(statusWords.campaign), ...underWay.map((run) => `run ${run}`)],
     waiting: waiting.map(statusWords.waiting),

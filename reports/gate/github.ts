@@ -4,6 +4,7 @@ import { grownInWords } from "../words/differences.ts";
 import { code, escaped, fitting } from "../escaping/markdown.ts";
 import { visibleMessage } from "../escaping/untrusted.ts";
 import { baselineWords, gateLine, comparedInWords, gateLook, verdictOf, whyOf } from "../words/gate.ts";
+import { healthCaveats } from "../words/health.ts";
 import { trackedName } from "../data/slos.ts";
 import { retryWords } from "../words/retries.ts";
 import { exitLabel, plainWords, reasonOf } from "../words/verdicts.ts";
@@ -125,7 +126,7 @@ export function stepSummary(result: GateResult): string {
   const parts = [
     `## ${gateLook(result).sign} ${whole(headline)}`,
     gateLine(result, code),
-    ...result.notes.map(whole),
+    ...[...result.notes, ...healthCaveats(result)].map(whole),
     table(["", "drill", "round", "took", "why", "report"], rows),
     ...notHeld(result),
     ...(notWhole.length > 0

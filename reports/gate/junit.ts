@@ -1,6 +1,7 @@
 import type { EndedRun, GateResult, NotRun } from "../../runner/campaigns/index.ts";
 import { junitDocument, retriedCase, runSuite, type TestCase, type TestSuite } from "../junit.ts";
 import { baselineWords, comparedInWords, whyOf } from "../words/gate.ts";
+import { healthWords } from "../words/health.ts";
 import { exitLabel } from "../words/verdicts.ts";
 import { retriedLine } from "./text.ts";
 
@@ -57,16 +58,21 @@ function notRunSuite(notRun: NotRun, { startedAt }: GateResult): TestSuite {
   };
 }
 
+function healthOutcome({ notWhole, health }: GateResult): Pick<TestCase, "outcome"> {
+  if (notWhole.length > 0)
+    return { outcome: { kind: "failure", type: "not whole", message: notWhole[0]!, text: notWhole.join("\n") } };
+  if (health.state === "healthy") return {};
+  return { outcome: { kind: "skipped", type: "not checked", message: healthWords.ofGate(health.unchecked), text: "" } };
+}
+
 function gateSuite(result: GateResult): TestSuite {
-  const { suite, startedAt, tookMs, notWhole, comparison, gate, exitCode, headline, firedrillVersion } = result;
+  const { suite, startedAt, tookMs, comparison, gate, exitCode, headline, firedrillVersion } = result;
 
   const whole: TestCase = {
     name: "the environment is left healthy",
     className: suite,
     tookMs: 0,
-    ...(notWhole.length === 0
-      ? {}
-      : { outcome: { kind: "failure", type: "not whole", message: notWhole[0]!, text: notWhole.join("\n") } }),
+    ...healthOutcome(result),
   };
   const times = (comparison?.times ?? []).map((time): TestCase => {
     const base = { name: baselineWords.noSlowerTest(time), className: suite, tookMs: time.nowMs };

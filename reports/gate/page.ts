@@ -8,6 +8,7 @@ import { framedPage, type Frame } from "../survey/frame.ts";
 import { gridMarkup, type GridCell, type GridRow, type Tone } from "../survey/grid.ts";
 import { grownInWords } from "../words/differences.ts";
 import { baselineWords, comparedInWords, gatePageWords, gateLook, tallyOf, verdictOf, whyOf } from "../words/gate.ts";
+import { healthCaveats } from "../words/health.ts";
 import { retryWords } from "../words/retries.ts";
 import { utcOf } from "../words/times.ts";
 import { exitLabel, plainWords } from "../words/verdicts.ts";
@@ -38,7 +39,7 @@ export function gatePage(result: GateResult): string {
     alarm: notWhole.length > 0 ? { title: plainWords.unhealthy, lines: notWhole } : undefined,
     verdict: pageLook(result),
     headline: result.headline,
-    warnings: result.notes,
+    warnings: [...result.notes, ...healthCaveats(result)],
     exitCode,
     figures: keyFigures(result),
     sections: [

@@ -5,6 +5,7 @@ import { indentedTable, paragraphs, sentenceLines, tableLines } from "../termina
 import { grownInWords } from "../words/differences.ts";
 import { visible, visibleMessage } from "../escaping/untrusted.ts";
 import { baselineWords, comparedInWords, byEnding, gateLook, tallyOf, verdictOf, whyOf } from "../words/gate.ts";
+import { healthCaveats } from "../words/health.ts";
 import { retryWords } from "../words/retries.ts";
 import { plainWords } from "../words/verdicts.ts";
 import { fieldLines } from "../fields/render.ts";
@@ -112,9 +113,10 @@ function compared({ comparison }: GateResult, style: Style): string[] {
   ];
 }
 
-function lacking({ notWhole }: GateResult, style: Style): string[] {
+function lacking(result: GateResult, style: Style): string[] {
+  const { notWhole } = result;
   return notWhole.length === 0
-    ? []
+    ? healthCaveats(result).flatMap((line) => sentenceLines(`? ${visible(line)}`, style.columns))
     : [
         style.broken(plainWords.unhealthy),
         ...indentedTable({ rows: notWhole.map((line) => [visibleMessage(line)]) }, style.columns),

@@ -26,7 +26,7 @@ export function gateInWords(
   outcome: GateOutcome,
   conclusion: Conclusion,
   comparison: Comparison | null,
-): Pick<GateResult, "exitCode" | "headline" | "runs" | "retried" | "notRun" | "notWhole" | "comparison"> {
+): Pick<GateResult, "exitCode" | "headline" | "runs" | "retried" | "notRun" | "notWhole" | "health" | "comparison"> {
   return {
     exitCode: conclusion.exitCode,
     headline:
@@ -35,6 +35,7 @@ export function gateInWords(
     runs: outcome.runs.map((run) => ({ ...run, error: errorOf(run) })),
     notRun: outcome.notRun.map((planned) => ({ ...planned, why: stopInWords(outcome.stopped!) })),
     notWhole: outcome.unhealthy.map(unhealthyInWords),
+    health: outcome.health,
     comparison: comparison && {
       ...comparison,
       missing: comparison.missing.map((one) => ({

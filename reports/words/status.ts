@@ -21,6 +21,11 @@ const whyUnchecked = {
 export const statusWords = {
   campaign: ({ kind, id, host, run }: NonNullable<Status["campaigns"]>[number]) =>
     `${kind} ${id} on ${host}${run === null ? ", between runs" : ""}`,
+  scheduler(found: NonNullable<Status["schedule"]>["scheduler"] | undefined): string {
+    if (!found) return "not running";
+    const { pid, host, since, lastSeen } = found;
+    return `${lastSeen === undefined ? "running" : `last seen running at ${lastSeen}`}: process ${pid} on ${host}, since ${since}`;
+  },
   waiting: ({ run, host, until }: NonNullable<Status["waiting"]>[number]) => `${run} on ${host}, until ${until}`,
   judging: (done: number, total: number) =>
     `Judging this machine's runs: ${done} of ${total}. Ctrl-C keeps the work done.`,

@@ -16,6 +16,7 @@ type Condition =
   | { readonly code: "learner" | "not-following" | "not-ready" | "cordoned" }
   | { readonly code: "error" | "alarm"; readonly message: string }
   | { readonly code: "below-capacity" | "pods-not-ready"; readonly ready: number; readonly desired: number }
+  | { readonly code: "behind" | "diverged"; readonly revision: number }
   | { readonly code: "suspended"; readonly processes: readonly string[] };
 
 /** A problem is identified by its resource and its code. The other fields say how severe it is. */
@@ -168,6 +169,10 @@ function conditionText(condition: Condition): string {
       return "is only a learner";
     case "not-following":
       return "does not follow the leader";
+    case "behind":
+      return `does not reach revision ${condition.revision}, which another member has`;
+    case "diverged":
+      return `has other data than the other members at revision ${condition.revision}`;
     case "not-ready":
       return "is not ready";
     case "cordoned":

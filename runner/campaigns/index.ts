@@ -66,6 +66,8 @@ export {
   type ProblemDescription,
   type Unhealthy,
 } from "./health.ts";
+export { compareMembers } from "./etcd-agreement.ts";
+export { healthGaps, healthState, type HealthGap } from "./health-coverage.ts";
 export { coverageOf, type Coverage, type CoverageCell, type Proof } from "./coverage/coverage.ts";
 export { readLiveServices, type LiveServices } from "./coverage/live.ts";
 export { stopForEntryUrl } from "./survey/answers.ts";

@@ -100,7 +100,7 @@ class Platform {
       checkHealth: async () => {
         this.checkedAtMs.push(clock.wall());
         await this.onCheck();
-        return { problems: this.problems };
+        return { problems: this.problems, unchecked: [] };
       },
       leftovers: async () => this.left,
       notify: async (_, stop) => void this.notified.push(stopInWords(stop)),

@@ -206,11 +206,14 @@ describe("firedrill gate, on the command line", () => {
     assert.match(again.stdout, /environment nothing · /);
   });
 
-  it("checks that the platform is healthy", async () => {
-    assert.equal((await firedrill(0, "status", "--health", "--env", "nothing.yaml")).stdout, "nothing is healthy\n");
-    assert.deepEqual(JSON.parse((await firedrill(0, "whole", "--env", "nothing.yaml", "--json")).stdout), {
+  it("doesn't call a platform healthy of which nothing can be checked", async () => {
+    const { stdout } = await firedrill(4, "status", "--health", "--env", "nothing.yaml");
+    const [, why] = /^the health of nothing is unknown\nnot checked: (there is nothing to ask.*)\n$/.exec(stdout)!;
+    assert.deepEqual(JSON.parse((await firedrill(4, "whole", "--env", "nothing.yaml", "--json")).stdout), {
       environment: "nothing",
+      health: "unknown",
       lacks: [],
+      unchecked: [why],
     });
   });
 

@@ -263,7 +263,7 @@ describe("a harness with only the printed roles", function () {
     }
     const bankOnly = { name: "staging", kubernetes: { kubeconfig, context, namespaces: ["bank"] } };
     const env = put(folder, "bank.yaml", stringify(bankOnly));
-    const { stderr } = await expectExit(0, "status", "--health", "--env", env);
+    const { stderr } = await expectExit(4, "status", "--health", "--env", env);
     assert.match(stderr, /the health check can't see any pods/);
     await take(roles);
   });

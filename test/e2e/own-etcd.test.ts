@@ -162,7 +162,7 @@ describe("an etcd of three plain processes", function () {
         (await expect(0, "status")).stdout,
         /^active faults {2}fault pause of run \S+, which is under way: .*etcd m\d/m,
       );
-      const { stdout } = expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
+      const { stdout } = expectEnded(4, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
       assert.match(
         stdout,
         /^active faults {2}none known\nelsewhere {6}(?:.*\n)*?.*run \S+-etcd-leader-paused-\S+ in my-etcd is under way; its records are in /m,
@@ -174,7 +174,7 @@ describe("an etcd of three plain processes", function () {
         (await expect(6, "status")).stdout,
         /^last verdicts {2}\? etcd-leader-paused: died before its end, .*[^]*^active faults {2}run \S+ has not undone fault pause /m,
       );
-      expectEnded(0, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
+      expectEnded(4, ["status"], await startFiredrill(["status"], { cwd: elsewhere }).ended);
       await expect(0, "recover");
     } finally {
       process.kill(Number(pid), "SIGCONT");

@@ -21,7 +21,7 @@ describe("firedrill status without --env", function () {
   afterEach(() => service.close());
 
   it("says that it searched no platform if there is no default file", async () => {
-    assert.match(await status(0), /^not checked +no platform was searched for faults; name one with --env/m);
+    assert.match(await status(4), /^not checked +no platform was searched for faults; name one with --env/m);
   });
 
   it("exits with 4 if the default file is invalid or not trusted, and says why", async () => {

@@ -65,7 +65,7 @@ describe("firedrill status and gameday schedule", () => {
       ],
     });
     await state.close();
-    const { stdout } = await answers(0, "status", "--out", at("runs"), "--state", at("state"));
+    const { stdout } = await answers(4, "status", "--out", at("runs"), "--state", at("state"));
     assert.match(stdout, /^scheduler {6}not running$/m);
     assert.match(
       stdout,
@@ -74,7 +74,7 @@ describe("firedrill status and gameday schedule", () => {
     assert.match(stdout, /^last verdicts {2}\? drill: died before its end, .*, run 20260702T080000Z-drill-aaaa$/m);
     assert.match(stdout, /^active faults {2}none known$/m);
     const json = JSON.parse(
-      (await answers(0, "status", "--out", at("runs"), "--state", at("state"), "--json")).stdout,
+      (await answers(4, "status", "--out", at("runs"), "--state", at("state"), "--json")).stdout,
     ) as { schedule: { next: object[] }; broken: object[]; last: { exitCode: number }[] };
     assert.deepEqual([json.schedule.next.length, json.broken, json.last[0]!.exitCode], [1, [], 4]);
   });
@@ -110,7 +110,7 @@ describe("firedrill status and gameday schedule", () => {
       at("runs"),
     ]);
     for (;;) {
-      const status = await expectExit(0, "status", "--state", at("state"), "--out", at("runs"));
+      const status = await expectExit(4, "status", "--state", at("state"), "--out", at("runs"));
       if (
         /^scheduler {6}running: process \d+ on \S+, since /m.test(status.stdout) &&
         /02-29 00:00 UTC/.test(status.stdout)

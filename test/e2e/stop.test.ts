@@ -62,7 +62,7 @@ describe("ending a series of runs", function () {
     write("day.json", { name: "day", title: "A day", drills: [{ pause: "3m" }, { drill: "./long.json" }] });
     const day = service.start(["gameday", "run", "day.json", ...env, "--yes"]);
     await day.says(new RegExp(`To end it at once, on ${hostname()}: firedrill stop`));
-    assert.match((await service.expect(0, "status")).stdout, /^under way +game day \S+ on \S+, between runs$/m);
+    assert.match((await service.expect(4, "status")).stdout, /^under way +game day \S+ on \S+, between runs$/m);
     assert.match((await service.expect(0, "stop")).stdout, /game day \S+ has ended/);
     assert.match(await exits(130, day), /firedrill stop, by/);
     assert.equal(service.runs().length, 1);

@@ -111,7 +111,7 @@ describe("the how-tos for Kubernetes, in a lab", function () {
         "name: spring": "name: spring\ncountdown: 1s",
         "firedrill gameday schedule gameday.yaml --env staging.yaml --state state": [
           "firedrill gameday schedule weekly.yaml --env staging.yaml --state state >scheduler.log 2>&1 &",
-          "until firedrill status --state state | grep -q 'running: process'; do kill -0 $! || break; sleep 1; done; cat scheduler.log",
+          "until firedrill status --env staging.yaml --state state | grep -q 'running: process'; do kill -0 $! || break; sleep 1; done; cat scheduler.log",
         ].join("\n"),
         "# in another terminal": "| tee status.txt && kill $! && wait $! # in another terminal",
       },

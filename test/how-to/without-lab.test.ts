@@ -136,6 +136,10 @@ describe("the how-tos that need no lab", function () {
 
   it("recover: the fault of a killed run is undone", async () => {
     const service = await smallService();
+    service.environment({
+      machines: [{ name: "web", address: "127.0.0.1" }],
+      healthChecks: { web: { among: { names: ["web"] }, url: service.url.replace("127.0.0.1", "{address}") } },
+    });
     const home = await followPage("docs/how-to/recover.md", {
       before:
         saved("staging.yaml", `name: staging\n${keysOf(service)}`) +

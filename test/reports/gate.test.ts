@@ -135,6 +135,17 @@ describe("JUnit files", () => {
     assert.match(text, /<failure message="group peer-3 has 0 of 1 in service" type="not whole">/);
     assert.match(text, /<error message="the last it said" type="refused"\/>/);
   });
+
+  it("of a gate skip the environment's health unless it was checked", () => {
+    const healthCase = (state: "healthy" | "unknown", ...unchecked: string[]) =>
+      gateJunit({ ...everything, notWhole: [], health: { state, unchecked } }).split("is left healthy")[1]!;
+    assert.match(healthCase("healthy"), /^[^>]*\/>/);
+    assert.match(
+      healthCase("unknown", "web-2"),
+      /^[^>]*>\s*<skipped message="the environment.+s health is unknown: web-2"/,
+    );
+    assert.match(healthCase("unknown"), /^[^>]*>\s*<skipped message="[^"]*no check of it after the last run/);
+  });
 });
 
 describe("a gate on the terminal", () => {

@@ -80,7 +80,8 @@ export async function withCampaign<End>(
       if (refusal) {
         const { message: why, exitCode } = refusal;
         for (const one of reporters) one.onClose?.();
-        return { runs: [], retried: [], unhealthy: [], exitCode, stopped: { code: "no-lock", why, exitCode } };
+        const health = { state: "unknown", unchecked: [] } as const;
+        return { runs: [], retried: [], unhealthy: [], health, exitCode, stopped: { code: "no-lock", why, exitCode } };
       }
       const outcome = await runSource(source, reporters, host, signal);
       isUndone &&= outcome.exitCode !== exitCodes.notUndone;

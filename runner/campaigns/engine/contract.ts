@@ -5,6 +5,7 @@ import type { Environment } from "../../environment/index.ts";
 import type { Entry } from "../../journal/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 import type { CampaignLock } from "../../recovery/index.ts";
+import type { HealthState } from "../health-coverage.ts";
 import type { HealthProblem, Unhealthy } from "../health.ts";
 
 /** A drill as `firedrill run` takes it, and where it runs. */
@@ -100,11 +101,14 @@ export interface CampaignHost {
   /** Read-only. */
   plan(call: DrillCall, signal: AbortSignal): Promise<PlanReport>;
   approval(call: DrillCall): Promise<ApprovalState>;
-  /** @throws if the environment can't be checked */
+  /**
+   * @returns `unchecked` says in words what nothing vouches for. That stops no campaign, but rules out "healthy".
+   * @throws if the environment can't be checked
+   */
   checkHealth(
     environment: string | null,
     signal: AbortSignal,
-  ): Promise<{ problems: HealthProblem[]; inventory?: Inventory }>;
+  ): Promise<{ problems: HealthProblem[]; unchecked: readonly string[]; inventory?: Inventory }>;
   /** What runs have left to undo there, each with what to do. */
   leftovers(environment: string | null): Promise<readonly string[]>;
   /** Tells the environment's receivers that a drill has left it unhealthy. */
@@ -185,12 +189,20 @@ export interface Source<Item> extends Policy {
   readonly interrupt?: AbortSignal;
 }
 
+/** How a campaign has left its environments. */
+export interface FinalHealth {
+  readonly state: HealthState;
+  /** What the last checks couldn't vouch for. The state is also unknown if no check followed a run. */
+  readonly unchecked: readonly string[];
+}
+
 export interface Outcome<Item> {
   /** In the order in which they ended. */
   readonly runs: readonly (Item & RunResult)[];
   /** Replaced by a retry, and not among `runs`. */
   readonly retried: readonly (Item & RunResult)[];
   readonly unhealthy: readonly Unhealthy[];
+  readonly health: FinalHealth;
   /** The worst of its runs and its stops. */
   readonly exitCode: number;
   /** Null if its source had nothing more to run. */

@@ -21,11 +21,15 @@ export function healthMonitor(environment: string | null, host: CampaignHost, po
   let atStart: readonly HealthProblem[] | undefined;
   let first: Inventory | undefined;
   let healthyAtMs = -Infinity;
+  let unchecked: readonly string[] = [];
+  let isCheckDue = false;
 
   async function check(): Promise<Unhealthy[]> {
     try {
       const ask = (signal: AbortSignal) => host.checkHealth(environment, signal);
       const found = await withDeadline(clock, checkTimeoutMs, "the health check", ask, interrupt);
+      unchecked = found.unchecked;
+      isCheckDue = false;
       const now = found.inventory;
       const problems = now
         ? withoutRoutineChanges(found.problems, { first: (first ??= now), now }, host.environments.get(environment)!)
@@ -42,12 +46,19 @@ export function healthMonitor(environment: string | null, host: CampaignHost, po
   return {
     wasHealthy: (): boolean => healthyAtMs > -Infinity,
     isFresh: (): boolean => clock.now() - healthyAtMs <= freshForMs,
+    /** A run may have changed the environment, so the last check no longer counts. */
+    invalidate: (): void => void (isCheckDue = true),
+    isCheckDue: (): boolean => isCheckDue,
+    unchecked: (): readonly string[] => unchecked,
     /** Polls until it is healthy or the time is up. An interrupt ends the wait, and blames nothing. */
     async settle(withinMs: number, onWait: (found: Unhealthy[]) => void): Promise<Unhealthy[]> {
       const untilMs = clock.now() + withinMs;
       for (let isFirst = true; ; isFirst = false) {
         const found = await check();
-        if (interrupt.aborted) return [];
+        if (interrupt.aborted) {
+          isCheckDue ||= found.length > 0;
+          return [];
+        }
         if (found.length === 0) healthyAtMs = clock.now();
         if (found.length === 0 || clock.now() >= untilMs) return found;
         if (isFirst) onWait(found);

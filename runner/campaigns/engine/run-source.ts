@@ -5,11 +5,13 @@ import { runId, type Entry } from "../../journal/index.ts";
 import { isSpoiledByStall } from "../../judging/index.ts";
 import { longestDrillMs, withLag } from "../../planning/index.ts";
 import { Stopped } from "../../recovery/index.ts";
+import { healthState } from "../health-coverage.ts";
 import type { Unhealthy } from "../health.ts";
 import type {
   ApprovalState,
   CampaignHost,
   DrillCall,
+  FinalHealth,
   Outcome,
   Planner,
   Reporter,
@@ -112,6 +114,7 @@ export async function runSource<Item>(
   async function checkAfter(request: RunRequest, ended: RunResult): Promise<void> {
     const { run, exitCode } = ended;
     const { environment = null, label, healthyWithinMs } = request;
+    if (!wasRefused(ended)) monitors.get(environment)!.invalidate();
     if (exitCode === exitCodes.notUndone) return stop({ code: "not-undone", run, exitCode });
     const left = await monitors.get(environment)!.leftovers();
     unhealthy.push(...left);
@@ -206,7 +209,15 @@ export async function runSource<Item>(
   }
   hasStopped();
   const exitCode = mostSevere([...runs, ...stops].map((one) => one.exitCode));
-  return { runs, retried, unhealthy, exitCode, stopped: stops[0] ?? null };
+  const health = finalHealth(unhealthy, [...monitors.values()]);
+  return { runs, retried, unhealthy, health, exitCode, stopped: stops[0] ?? null };
+}
+
+function finalHealth(found: readonly Unhealthy[], monitors: readonly ReturnType<typeof healthMonitor>[]): FinalHealth {
+  const unchecked = [...new Set(monitors.flatMap((one) => one.unchecked()))];
+  const state = healthState(found, unchecked);
+  const isCurrent = monitors.some((one) => one.wasHealthy()) && !monitors.some((one) => one.isCheckDue());
+  return { state: state === "healthy" && !isCurrent ? "unknown" : state, unchecked };
 }
 
 /** A run that got as far as a journal has the reason in its field Cause. */

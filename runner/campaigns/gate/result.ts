@@ -1,5 +1,5 @@
 import type { NotCompared, Difference, GrownStep } from "../../history/index.ts";
-import type { RunResult } from "../engine/contract.ts";
+import type { FinalHealth, RunResult } from "../engine/contract.ts";
 
 export interface GateDrill {
   /** Its key in the suite and the baseline. */
@@ -84,6 +84,7 @@ export interface GateResult {
   readonly notRun: readonly NotRun[];
   /** Why the environment was unhealthy, if that stopped the gate. */
   readonly notWhole: readonly string[];
+  readonly health: FinalHealth;
   /** Null when no baseline was named. */
   readonly comparison:
     | (Omit<Comparison, "missing"> & {

@@ -8,8 +8,13 @@ import type { Waiter } from "../../recovery/index.ts";
 export interface Status {
   /** Omitted without a state folder. */
   readonly schedule?: {
-    /** The process of the running scheduler, or null. */
-    readonly scheduler: { readonly pid: number; readonly host: string; readonly since: string } | null;
+    /** The process of the running scheduler, or null. One on another machine is only known by its last renewal, `lastSeen`. */
+    readonly scheduler: {
+      readonly pid: number;
+      readonly host: string;
+      readonly since: string;
+      readonly lastSeen?: string;
+    } | null;
     readonly next: readonly NextSlot[];
     /** Slots that were claimed and have not ended, by their keys. */
     readonly open: readonly string[];

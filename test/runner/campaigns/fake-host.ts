@@ -15,7 +15,7 @@ export function fakeHost(clock: Clock, changes: Partial<CampaignHost> = {}): Cam
     launch: () => assert.fail("nothing is to be run"),
     plan: async ({ drill }) => allowedPlan(drill, 120_000),
     approval: () => assert.fail("no approval is required"),
-    checkHealth: async () => ({ problems: [] }),
+    checkHealth: async () => ({ problems: [], unchecked: [] }),
     leftovers: async () => [],
     async notify() {},
     ...changes,

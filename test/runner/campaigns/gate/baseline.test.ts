@@ -41,6 +41,7 @@ const driven = (runs: GateOutcome["runs"], changes: Partial<GateOutcome> = {}): 
   retried: [],
   notRun: [],
   unhealthy: [],
+  health: { state: "healthy", unchecked: [] },
   exitCode: 0,
   stopped: null,
   ...changes,

@@ -31,6 +31,7 @@ interface Play {
   /** What the n-th health check finds missing, counted from 1. */
   look?: (n: number, environment: string | null) => readonly HealthProblem[];
   left?: () => readonly string[];
+  unchecked?: readonly string[];
   failFast?: boolean;
   withinMs?: number;
   /** Ctrl-C after this time. */
@@ -46,6 +47,7 @@ async function play(
     takesMs = minuteMs,
     look = () => [],
     left = () => [],
+    unchecked = [],
     interruptAfterMs,
     failFast = false,
     withinMs,
@@ -78,7 +80,7 @@ async function play(
       if (exitCode !== 130 && (stalls -= 1) >= 0) return { exitCode: 4, judged: stalledRun(), error: "" };
       return { exitCode, judged: null, error: "" };
     },
-    checkHealth: async (environment) => ({ problems: [...look((looks += 1), environment)] }),
+    checkHealth: async (environment) => ({ problems: [...look((looks += 1), environment)], unchecked }),
     leftovers: async () => left(),
   });
   const reporter: Reporter<PlannedRun> = {
@@ -140,6 +142,15 @@ describe("a gate", () => {
     assert.deepEqual(notWhole, ["group peer-3 is not ready"]);
     assert.match(stopped, /^a left the environment unhealthy: group peer-3 is not ready$/);
     assert.equal(notRun[0]!.why, stopped);
+  });
+
+  it("only says that it left the environment healthy after a complete check", async () => {
+    const stateOf = async (how: Play) => (await play([a, b], how)).health.state;
+    assert.equal(await stateOf({}), "healthy");
+    assert.equal(await stateOf({ look: afterFirst(notReady("peer-3", "group")) }), "unhealthy");
+    assert.equal(await stateOf({ codes: { b: 6 } }), "unknown");
+    const { exitCode, health } = await play([a, b], { unchecked: ["web-2"] });
+    assert.deepEqual([exitCode, health], [0, { state: "unknown", unchecked: ["web-2"] }]);
   });
 
   it("checks health after the last drill too", async () => {

@@ -71,6 +71,7 @@ export function gateResult(changes: Partial<GateResult> = {}): GateResult {
     retried: [],
     notRun: [],
     notWhole: [],
+    health: { state: "healthy", unchecked: [] },
     comparison: null,
     ...changes,
   };
@@ -108,7 +109,8 @@ export function comparedGate(
   const drills = [...new Set(runs.map(({ drill }) => drill))];
   const baseline = { schemaVersion: 1, drills: Object.fromEntries(entries) } as const;
   const comparison = compareWith(baseline, "b.json", drills, runs, { drills, waive: {}, ...suite });
-  const driven = { runs, retried: [], notRun: [], unhealthy: [], exitCode: 0, stopped: null };
+  const health = { state: "healthy", unchecked: [] } as const;
+  const driven = { runs, retried: [], notRun: [], unhealthy: [], health, exitCode: 0, stopped: null };
   return gateResult(gateInWords(driven, conclude(driven, comparison), comparison));
 }
 

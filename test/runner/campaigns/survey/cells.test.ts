@@ -72,7 +72,7 @@ async function play({
         },
         () => ({ exitCode: 130, judged: null, error: "" }),
       ),
-    checkHealth: async () => ({ problems: problems(looks++) }),
+    checkHealth: async () => ({ problems: problems(looks++), unchecked: [] }),
   });
   const toRun = plan.cells.filter(({ id, entry }) => entry && !cells.runs.has(id));
   const driven = await clock.until(
