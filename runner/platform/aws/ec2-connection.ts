@@ -6,6 +6,8 @@ export type FilterMap = Readonly<Record<string, readonly string[]>>;
 
 export interface Ec2Connection extends Service {
   readonly sdk: typeof import("@aws-sdk/client-ec2");
+  /** Whether the endpoint is one of AWS's own, as opposed to an emulator or a proxy. */
+  readonly isAws: boolean;
   /**
    * Reads all pages of a query, in as many calls as EC2's limit on filter values requires. Results with the same id
    * are returned once: a resource that matches several values can come back in several calls.

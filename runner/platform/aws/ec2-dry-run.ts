@@ -20,7 +20,8 @@ interface LacksAnother {
 
 export interface Ec2DryRun {
   /**
-   * Asks by a dry run whether these credentials may make a call, such as `TerminateInstances`.
+   * Asks by a dry run whether these credentials may make a call, such as `TerminateInstances`. It is `unknown` if
+   * the endpoint might carry the call out.
    *
    * @throws DryRunIgnored when a mutating call was carried out for real
    */
@@ -36,7 +37,7 @@ export interface Ec2DryRun {
   examples(actions: readonly string[], targets: readonly (string | Launch)[], signal?: AbortSignal): Promise<Examples>;
 }
 
-export function dryRunCalls({ sdk, client, send, describe }: Ec2Connection): Ec2DryRun {
+export function dryRunCalls({ sdk, client, send, describe, isAws }: Ec2Connection): Ec2DryRun {
   /** Reverts what was done, and says how that went. */
   const clean = async (action: string, command: Command, done: object): Promise<string> => {
     if (changesNothing.includes(action)) return "it changed nothing";
@@ -72,9 +73,21 @@ export function dryRunCalls({ sdk, client, send, describe }: Ec2Connection): Ec2
       throw error;
     }
   };
+  /**
+   * An emulator may support dry runs for some actions only. Asked about resources that don't exist, it can change
+   * nothing, and only one that supports them says that the call would have succeeded.
+   */
+  const onlyPretends = async (action: string, command: Command, signal: AbortSignal | undefined): Promise<boolean> => {
+    if (isAws || isLook(action)) return true;
+    const answer = await ask(action, aboutNothing(command), signal);
+    if (!isRefused(answer)) return answer === "allowed";
+    // Permissions may depend on tags, which such a resource lacks.
+    return (await ask("DescribeInstances", new sdk.DescribeInstancesCommand({ DryRun: true }), signal)) === "allowed";
+  };
   return {
     async mayWe(action, examples, signal) {
       const commands = questionsAbout(action, sdk, examples);
+      if (commands[0] && !(await onlyPretends(action, commands[0] as Command, signal))) return "unknown";
       let answer: DryRun = commands.length > 0 ? "allowed" : "unknown";
       for (const command of commands) {
         const one = await ask(action, command as Command, signal);
@@ -132,6 +145,18 @@ function isRefused(answer: DryRun): boolean {
 
 interface Command {
   readonly input: { readonly DryRun?: boolean };
+}
+
+const noId = "0".repeat(17);
+
+/** The same call with each id replaced by one that no resource has. A launch keeps its template, which is read first. */
+function aboutNothing(command: Command): Command {
+  const ids = /"(i|vol|eni|sg|acl|aclassoc|lt|vpc)-[\w-]+"/g;
+  const input =
+    "MinCount" in command.input
+      ? { ...command.input, SubnetId: `subnet-${noId}` }
+      : (JSON.parse(JSON.stringify(command.input).replaceAll(ids, `"$1-${noId}"`)) as object);
+  return new (command.constructor as new (input: object) => Command)(input);
 }
 
 function brief(things: object): string {

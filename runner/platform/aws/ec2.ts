@@ -1,6 +1,8 @@
 import { createRequire } from "node:module";
 import type { Instance as SdkInstance, Volume as SdkVolume } from "@aws-sdk/client-ec2";
 import type { Instance, Volume } from "../../core/index.ts";
+import { serviceIds } from "./api.ts";
+import { endpointOf } from "./config-files.ts";
 import type { AwsEnvironment } from "./link.ts";
 import { batchesOf, listLimits } from "./list-limits.ts";
 import { allPages, tagList, tagsOf, type AwsCommand, type AwsHooks, type Service } from "./sdk.ts";
@@ -48,10 +50,13 @@ export async function connectEc2(aws: AwsEnvironment, hooks: AwsHooks): Promise<
   const sdk = import.meta.url.endsWith(".ts")
     ? (createRequire(import.meta.url)("@aws-sdk/client-ec2") as typeof import("@aws-sdk/client-ec2"))
     : await import("@aws-sdk/client-ec2");
-  return ec2On(sdk, await openWithSendOnce(sdk.EC2Client, "ec2", aws, hooks));
+  const { endpoint } = await endpointOf(aws, hooks.variables, serviceIds.ec2);
+  const isAws =
+    endpoint === undefined || /\.(amazonaws\.com(\.cn)?|api\.aws)$/.test(URL.parse(endpoint)?.hostname ?? "");
+  return ec2On(sdk, await openWithSendOnce(sdk.EC2Client, "ec2", aws, hooks), isAws);
 }
 
-export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceService) {
+export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceService, isAws: boolean) {
   const { send, close } = service;
   const describe: Ec2Connection["describe"] = async (Command, { filters, signal, input }, read) => {
     const found = new Map<unknown, ReturnType<typeof read>[number]>();
@@ -66,7 +71,7 @@ export function ec2On(sdk: Ec2Connection["sdk"], service: Service & SendOnceServ
     }
     return [...found.values()];
   };
-  const connection = { ...service, sdk, describe };
+  const connection = { ...service, sdk, describe, isAws };
   const onInstances = async (
     ids: readonly string[],
     call: (InstanceIds: string[]) => Promise<unknown>,

@@ -145,6 +145,22 @@ describe("an EC2 dry run", () => {
     );
   });
 
+  it("names no real resource until an endpoint that isn't AWS's has shown that it only pretends", async () => {
+    const [{ InstanceId = "" } = {}] = await running(1);
+    await aws.attach(await aws.aws.createVolume({ name: "data", zone: zones[0] }), InstanceId);
+    const actions = ["TerminateInstances", "StopInstances", "RebootInstances", "DetachVolume", "CreateTags"];
+    const emulator = ec2Behind(aws.ec2, { isAws: false });
+    const examples = await emulator.examples(actions, [InstanceId]);
+    for (const action of actions) assert.equal(await emulator.mayWe(action, examples), "allowed", action);
+    aws.denied.add("ec2:StopInstances");
+    assert.equal(await emulator.mayWe("StopInstances", examples), "denied");
+
+    aws.sabotage.add("dry-run-ignored");
+    for (const action of actions) assert.equal(await emulator.mayWe(action, examples), "unknown", action);
+    const { State, Tags = [], BlockDeviceMappings } = await aws.instance(InstanceId);
+    assert.deepEqual([State!.Name, Tags, BlockDeviceMappings!.length, aws.hypervisor.killed], ["running", [], 1, []]);
+  });
+
   it("handles more targets than fit in one request", async () => {
     const Instances = await running(2);
     const [first = "", last = ""] = Instances.map(({ InstanceId }) => InstanceId!);

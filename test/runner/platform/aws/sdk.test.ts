@@ -342,7 +342,7 @@ describe("the AWS clients", () => {
       say = () => ({ error: "DryRunOperation", status: 412 });
       assert.equal(await ec2.mayWe("StopInstances", { instances: [{ InstanceId: "i-1" }] }), "allowed");
       assert.deepEqual(told, []);
-      assert.deepEqual([...world.calls.byAction], [["StopInstances (dry run)", 1]]);
+      assert.deepEqual([...world.calls.byAction], [["StopInstances (dry run)", 2]]);
     });
   });
 
