@@ -8,6 +8,7 @@ import { startLocalEtcd } from "../test/e2e/local-etcd.ts";
 import { besideBusyLoops, useTwoCores } from "./busy.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, main, scratch, scratchFile, start } from "./measure.ts";
+import { optedIn } from "../test/open-policy.ts";
 
 const program = process.argv.includes("checkout") ? main : buildPackage();
 const gates = 20;
@@ -21,7 +22,13 @@ try {
   const environment = scratchFile("environment.yaml", {
     name: "bench",
     etcd: { endpoints, clusterId: BigInt(header.cluster_id).toString(16) },
-    machines: endpoints.map((url, at) => ({ name: `m${at}`, address: new URL(url).hostname, roles: ["etcd"] })),
+    machines: endpoints.map((url, at) => ({
+      name: `m${at}`,
+      address: new URL(url).hostname,
+      roles: ["etcd"],
+      tags: optedIn,
+    })),
+    optIn: { tags: optedIn },
     reach: { local: {} },
     limits: { instances: 1, etcdMembersDown: 1 },
   });

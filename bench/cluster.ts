@@ -2,7 +2,6 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import type { Etcd3 } from "etcd3";
-import type { LocalApiServer } from "../test/e2e/local-api-server.ts";
 
 /** A drill that kills 50 pods at once. */
 export const podKills = {
@@ -12,11 +11,6 @@ export const podKills = {
   slos: [{ name: "pods are back", probe: "pods", recoversWithin: "1m" }],
   limits: { pods: 50 },
 };
-
-export async function environmentOf({ kubeconfig, call }: LocalApiServer): Promise<object> {
-  const { metadata } = await call("GET", "/api/v1/namespaces/kube-system");
-  return { kubernetes: { kubeconfig, context: "local", clusterUid: metadata.uid } };
-}
 
 export interface Size {
   readonly nodes: number;

@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import { globSync, mkdtempSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { CoreV1EventList } from "@kubernetes/client-node";
-import { api, createNamespace, from, kubectl } from "../test/kubelets/cluster/index.ts";
+import { clusterSections, api, createNamespace, from, kubectl } from "../test/kubelets/cluster/index.ts";
 import { dnsAddress } from "../test/kubelets/cluster/layout.ts";
 import { down, isUp, up } from "../test/kubelets/cluster/lifecycle.ts";
 import { printFigures } from "./figures.ts";
@@ -66,7 +66,7 @@ try {
   await shop.deploy("web", { args: ["--drain-ms=2000"] });
   const environment = scratchFile("environment.yaml", {
     name: "bench",
-    kubernetes: { kubeconfig: await shop.admin(), context: "kubelets", namespaces: [shop.name] },
+    ...(await clusterSections(await shop.admin(), shop.name)),
     traffic: { hosts: [`*.${shop.name}.svc`], maxRate: "100/s", maxRequests: 1_000_000 },
     observers: {},
     dns: { server: dnsAddress },

@@ -3,15 +3,15 @@
  * parsing them, and to watch them all. The API server and etcd share the processors.
  */
 import "../test/isolation/script.ts";
-import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
-import { environmentOf, fillCluster, podKills } from "./cluster.ts";
+import { sectionsFor, startLocalApiServer } from "../test/e2e/local-api-server.ts";
+import { fillCluster, podKills } from "./cluster.ts";
 import { printFigures } from "./figures.ts";
 import { buildPackage, byTurns, drillIn, fetchPods, memoryFigure, node, probing } from "./measure.ts";
 
 const built = buildPackage();
 const server = await startLocalApiServer();
 try {
-  const environment = await environmentOf(server);
+  const environment = await sectionsFor(server);
   // Fills the compile cache while that is quick.
   await fillCluster(server.store, { nodes: 3, deployments: 1, podsOfEach: 3 });
   await probing(environment, podKills.probes.pods, 1);

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Etcd3 } from "etcd3";
 import { median } from "../runner/history/statistics.ts";
-import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
-import { environmentOf, fillCluster, podKills, size, touchPod } from "./cluster.ts";
+import { sectionsFor, startLocalApiServer } from "../test/e2e/local-api-server.ts";
+import { fillCluster, podKills, size, touchPod } from "./cluster.ts";
 import { printFigures } from "./figures.ts";
 import { drillIn, main, scratch, scratchFile, start } from "./measure.ts";
 
@@ -38,7 +38,7 @@ const idle = start(process.execPath, [...logsGaps("idle"), "-e", "setTimeout(() 
 idle.ended.catch(() => "it is killed below");
 try {
   await fillCluster(server.store, { ...size, deployments: 30 });
-  const drill = drillIn(await environmentOf(server), podKills);
+  const drill = drillIn(await sectionsFor(server), podKills);
   const spans = [];
   for (let round = 1; round <= 3; round += 1) {
     const replacing = await replacePods(server.store, round * size.podsOfEach);

@@ -4,9 +4,9 @@ import { runChecks } from "../cli/survey/obstacles.ts";
 import { cellCheck, planSurvey } from "../runner/campaigns/index.ts";
 import { forEachConcurrently } from "../runner/core/index.ts";
 import { resources, type V1Pod } from "../runner/platform/index.ts";
-import { startLocalApiServer } from "../test/e2e/local-api-server.ts";
+import { sectionsFor, startLocalApiServer } from "../test/e2e/local-api-server.ts";
 import { worldFor } from "../test/world.ts";
-import { environmentOf, fillCluster } from "./cluster.ts";
+import { fillCluster } from "./cluster.ts";
 import { printFigures } from "./figures.ts";
 import { byTurns } from "./measure.ts";
 
@@ -22,7 +22,7 @@ const podRef = ({ metadata }: V1Pod) => ({ namespace: "shop", name: metadata!.na
 
 const server = await startLocalApiServer();
 const world = worldFor({
-  ...(await environmentOf(server)),
+  ...(await sectionsFor(server)),
   observers: {},
   optIn: { labels: { app: "service-*" } },
   limits: { pods: 10, podsOfWorkload: "50%" },

@@ -152,7 +152,7 @@ export async function startCluster(moto: Moto, { replicas, batch = false, metric
     ...cluster.environment,
     dns: { server: await startNameServer("web.default.svc", clusterIP) },
     traffic: { hosts: ["*.default.svc"], maxRate: "40/s", maxRequests: 100_000 },
-    limits: { zones: 1, instances: 3, nodes: 2, podsOfWorkload: "all" },
+    limits: { zones: 1, instances: 3, nodes: 2, pods: 99, podsOfWorkload: "all" },
   });
   const keep = process.env["FIREDRILL_TEST_KEEP"];
   if (keep) afterTest(() => cpSync(user.home, join(keep, basename(user.home)), { recursive: true }));

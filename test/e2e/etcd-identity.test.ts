@@ -6,6 +6,7 @@ import { eventually, patiently } from "../eventually.ts";
 import { afterTest, put, tempFolder } from "../scratch.ts";
 import { expectEnded, startFiredrill } from "./firedrill.ts";
 import { startLocalEtcd } from "./local-etcd.ts";
+import { openMachines } from "../open-policy.ts";
 
 const etcdctl = (endpoint: string, ...args: string[]): string =>
   execFileSync("etcdctl", ["--endpoints", endpoint, ...args], { encoding: "utf8", stdio: "pipe" });
@@ -29,7 +30,7 @@ async function setUp(probe: string) {
         hits: { external: ["nothing"] },
       },
     },
-    limits: { external: 1 },
+    ...openMachines,
   };
   const drill = {
     name: "identity",

@@ -8,6 +8,7 @@ import { eventually, patiently } from "../eventually.ts";
 import { afterTest, freePorts, put, tempFolder, textAt } from "../scratch.ts";
 import { expectEnded, startFiredrill } from "./firedrill.ts";
 import { startLocalEtcd } from "./local-etcd.ts";
+import { optedIn } from "../open-policy.ts";
 
 describe("an etcd that firedrill only watches", function () {
   this.timeout("3m");
@@ -101,7 +102,8 @@ describe("a drill that hits one of five etcd members", function () {
           endpoints: [...etcd.endpoints, `http://${closed}`],
           clusterId: BigInt(idIn(statuses[0]!, "cluster_id")).toString(16),
         },
-        machines: [{ name: "here", address: "127.0.0.1" }],
+        machines: [{ name: "here", address: "127.0.0.1", tags: optedIn }],
+        optIn: { tags: optedIn },
         reach: { local: {} },
         limits: { zones: 1, instances: 1, etcdMembersDown: 1 },
       };

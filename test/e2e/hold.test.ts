@@ -6,7 +6,7 @@ import { promisify } from "node:util";
 import { put, textAt } from "../scratch.ts";
 import { eventually, patiently } from "../eventually.ts";
 import { root, type Running } from "./firedrill.ts";
-import { sharedApiServer } from "./local-api-server.ts";
+import { sectionsFor, sharedApiServer } from "./local-api-server.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 
 describe("an environment on hold", function () {
@@ -85,7 +85,7 @@ describe("an environment on hold", function () {
       .slice(1) as [string, string];
     await shell("kubectl create namespace firedrill");
     service.environment({
-      kubernetes: { kubeconfig: server.kubeconfig, context: "local" },
+      ...(await sectionsFor(server)),
       lock: { lease: { namespace: "firedrill" } },
     });
     const run = await breaking();

@@ -5,7 +5,7 @@ import { createServer, type AddressInfo, type Server } from "node:net";
 import { join } from "node:path";
 import { tempFolder, put, textAt, listen } from "../scratch.ts";
 import { expectEnded, startFiredrill, type Ended, type Running } from "./firedrill.ts";
-import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { sectionsFor, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 
 const inVariable = "canary-in-a-variable-4711";
 const inFile = "canary-in-a-file-0815";
@@ -187,7 +187,7 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
         "cluster.yaml",
         JSON.stringify({
           name: "cluster",
-          kubernetes: { kubeconfig: api.kubeconfig, context: "local" },
+          ...(await sectionsFor(api)),
           traffic,
           lock: { file: "lock" },
         }),

@@ -4,9 +4,10 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import { put } from "../scratch.ts";
 import { RunsFolder, startFiredrill } from "./firedrill.ts";
-import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { sectionsFor, sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 import { startStormyApiServer, weathers, type StormyApiServer } from "./stormy-api-server.ts";
 import { eventually, patiently } from "../eventually.ts";
+import { optedIn } from "../open-policy.ts";
 
 const drill = `name: weather
 title: What is undone, in bad weather
@@ -55,7 +56,7 @@ describe("a Kubernetes API in bad weather", () => {
 
   /** Two nodes, and a Deployment with two pods on the first and one on the second. No containers run. */
   async function populate(): Promise<void> {
-    await call("POST", "/api/v1/namespaces", { metadata: { name: "shop" } });
+    await call("POST", "/api/v1/namespaces", { metadata: { name: "shop", labels: optedIn } });
     const template = {
       metadata: { labels: { app: "web" } },
       spec: { terminationGracePeriodSeconds: 0, containers: [{ name: "web", image: "lab/web" }] },
@@ -77,7 +78,7 @@ describe("a Kubernetes API in bad weather", () => {
       spec,
     });
     for (const n of [1, 2]) {
-      await call("POST", "/api/v1/nodes", { metadata: { name: `node-${n}` } });
+      await call("POST", "/api/v1/nodes", { metadata: { name: `node-${n}`, labels: optedIn } });
       await call("PATCH", `/api/v1/nodes/node-${n}/status`, {
         status: { conditions: [{ type: "Ready", status: "True" }] },
       });
@@ -127,13 +128,14 @@ describe("a Kubernetes API in bad weather", () => {
     });
   }
 
-  function environment(): string {
+  async function environment(): Promise<string> {
     return put(
       runs.drills(),
       "environment.yaml",
       JSON.stringify({
         name: "stormy",
-        kubernetes: { kubeconfig: stormy.kubeconfig, context: "local" },
+        ...(await sectionsFor(api, stormy.kubeconfig)),
+        optIn: { labels: optedIn },
         lock: { file: join(runs.drills(), "lock") },
       }),
     );
@@ -148,7 +150,16 @@ describe("a Kubernetes API in bad weather", () => {
         await replaceEvicted();
         const before = await state();
         const path = put(runs.drills(), "weather.yaml", drill);
-        const run = startFiredrill(["run", path, "--env", environment(), "--out", runs.path, "--no-watchdog", "--yes"]);
+        const run = startFiredrill([
+          "run",
+          path,
+          "--env",
+          await environment(),
+          "--out",
+          runs.path,
+          "--no-watchdog",
+          "--yes",
+        ]);
         await run.says(phase === "broken" ? /phase: baseline/ : /fault drain: injected/);
         stormy.change(weather, phase === "broken" ? changes : undefined);
         // An undo reads before it writes; an injection just writes.

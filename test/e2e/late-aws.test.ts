@@ -5,6 +5,7 @@ import { accountId, imageId, region, startAws, zones, type AwsUnderTest } from "
 import { put } from "../scratch.ts";
 import { eventually } from "../eventually.ts";
 import { expectExit, RunsFolder, startFiredrill } from "./firedrill.ts";
+import { wideLimits } from "../open-policy.ts";
 
 const names = ["peer-1", "peer-2", "peer-3"];
 
@@ -43,7 +44,13 @@ describe("a drill on an eventually consistent AWS", function () {
     environment = put(
       runs.drills(),
       "late.yaml",
-      JSON.stringify({ name: "late", aws: { region, accountId, endpoint: lab.endpoint, credentials }, roles }),
+      JSON.stringify({
+        name: "late",
+        aws: { region, accountId, endpoint: lab.endpoint, credentials },
+        roles,
+        optIn: { tags: { role: "*" } },
+        limits: wideLimits,
+      }),
     );
   });
   after(async () => {

@@ -27,6 +27,7 @@ import { collect, expectEnded, expectExit, main } from "./firedrill.ts";
 import { startLocalCluster, type LocalCluster } from "./local-cluster.ts";
 import { sample } from "./sample.ts";
 import { settlesAt } from "../eventually.ts";
+import { openNamespaces } from "../open-policy.ts";
 
 const kinds = await loadKinds();
 const agent = { namespace: "shop", owner: "daemonset/agent", pick: 1 };
@@ -261,7 +262,7 @@ describe("a harness with only the printed roles", function () {
       assert.match(warnings.join("\n"), /the health check can't see pods outside namespace shop$/m);
       assert.deepEqual([...new Set(inventory.kubernetes!.workloads.map(({ namespace }) => namespace))], ["shop"]);
     }
-    const bankOnly = { name: "staging", kubernetes: { kubeconfig, context, namespaces: ["bank"] } };
+    const bankOnly = { name: "staging", kubernetes: { kubeconfig, context, namespaces: ["bank"] }, ...openNamespaces };
     const env = put(folder, "bank.yaml", stringify(bankOnly));
     const { stderr } = await expectExit(4, "status", "--health", "--env", env);
     assert.match(stderr, /the health check can't see any pods/);

@@ -15,6 +15,7 @@ import { eventually } from "../eventually.ts";
 import { startControlPlane, type ControllerFlags, type Flags } from "../control-plane.ts";
 import { startShared } from "../isolation/processes.ts";
 import { fetchKubernetes } from "../isolation/kubernetes.ts";
+import { openNamespaces } from "../open-policy.ts";
 
 /** A real kube-apiserver on loopback with its own etcd, and no controllers until they are started. */
 export interface LocalApiServer extends Authority {
@@ -247,6 +248,12 @@ export async function sharedApiServer(): Promise<LocalApiServer> {
       .map((key) => server.store.delete().key(key).exec()),
   );
   return server;
+}
+
+/** The sections of an environment file that identify this server's cluster, and allow drills on all its pods. */
+export async function sectionsFor(server: LocalApiServer, kubeconfig = server.kubeconfig) {
+  const clusterUid: string = (await server.call("GET", "/api/v1/namespaces/kube-system")).metadata.uid;
+  return { kubernetes: { kubeconfig, context: "local", clusterUid }, ...openNamespaces };
 }
 
 /** Creates or rewrites objects in the default namespace. */

@@ -8,11 +8,13 @@ import { setVariable } from "../scratch.ts";
 import { pathWithTools } from "../toolsets.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
 import { eventually, patiently } from "../eventually.ts";
+import { openMachines, optedIn } from "../open-policy.ts";
 
 describe("an observer on a machine", () => {
   let service: SmallService;
   const platform = {
-    machines: ["m1", "m2"].map((name) => ({ name, zone: "a" })),
+    machines: ["m1", "m2"].map((name) => ({ name, zone: "a", tags: optedIn })),
+    ...openMachines,
     reach: { local: {} },
     observers: { node: process.execPath },
   };

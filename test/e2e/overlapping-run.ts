@@ -8,6 +8,7 @@ import { put } from "../scratch.ts";
 import { main, type RunsFolder } from "./firedrill.ts";
 import { expectInside } from "./inside-lab.ts";
 import { commandOnTerminal } from "./terminal.ts";
+import { openNamespaces, wideLimits } from "../open-policy.ts";
 
 interface OverlappingRun {
   readonly lab: string;
@@ -31,7 +32,13 @@ export async function killOverlappingRun(
   const out = join(folder, "runs");
   const environment = parse(readFileSync(await labEnvironmentFile(lab), "utf8")) as { name: string };
   // With `enter`, it would ask for no confirmation.
-  const elsewhere = { ...environment, enter: undefined, lock: { file: join(folder, "lock") } };
+  const elsewhere = {
+    ...environment,
+    enter: undefined,
+    optIn: { tags: { role: "*" }, ...("kubernetes" in environment && openNamespaces.optIn) },
+    limits: wideLimits,
+    lock: { file: join(folder, "lock") },
+  };
   const file = put(folder, "elsewhere.yaml", stringify(elsewhere));
   const command = [process.execPath, main, "run", drill, "--env", file, "--out", out, "--no-watchdog", "--json"];
   const { program, args, env } = await labExec(lab, ["sh", "-c", 'echo "pid $$"; exec "$@"', "sh", ...command]);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { put, tempFolder } from "../scratch.ts";
 import { expectExit } from "./firedrill.ts";
 import { sharedApiServer } from "./local-api-server.ts";
+import { openNamespaces } from "../open-policy.ts";
 
 const issuers = {
   Linkerd: {
@@ -55,7 +56,11 @@ describe("a plan that scales a mesh's issuer to zero, on a real API server", fun
         recovery: { timeout: "2h", stableFor: "1s" },
       };
       const clusterUid = (await api.call("GET", "/api/v1/namespaces/kube-system")).metadata.uid;
-      const env = { name: "local", kubernetes: { kubeconfig: api.kubeconfig, context: "local", clusterUid } };
+      const env = {
+        name: "local",
+        kubernetes: { kubeconfig: api.kubeconfig, context: "local", clusterUid },
+        ...openNamespaces,
+      };
       const files = [put(folder, "d.json", JSON.stringify(drill)), "--env", put(folder, "e.json", JSON.stringify(env))];
       async function plan(code: number, ...more: string[]): Promise<string> {
         const { stdout, stderr } = await expectExit(code, "plan", ...files, "--out", folder, ...more);

@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { put, tempFolder } from "../scratch.ts";
 import { expectExit } from "./firedrill.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
+import { openNamespaces } from "../open-policy.ts";
 
 describe("plan's lists of pods", function () {
   this.timeout("3m");
@@ -71,6 +72,7 @@ describe("plan's lists of pods", function () {
     const env = {
       name: "e",
       kubernetes: { kubeconfig: api.kubeconfigWith({ cluster: { server } }), context: "local", clusterUid },
+      ...openNamespaces,
     };
     const files = [put(folder, "d.json", JSON.stringify(drill)), "--env", put(folder, "e.json", JSON.stringify(env))];
     return expectExit(code, "plan", ...files, "--out", folder);

@@ -31,7 +31,8 @@ function project(plugin: string, { probe = "kind: mine", lasts = "10m" } = {}) {
     "environments/default.yaml",
     `name: ${basename(cwd)}
 plugins: [mine.ts]
-machines: [{ name: m1, address: 127.0.0.1 }]
+machines: [{ name: m1, address: 127.0.0.1, tags: { drills: allowed } }]
+optIn: { tags: { drills: allowed } }
 reach: { local: {} }
 limits: { instances: 1 }
 commands:

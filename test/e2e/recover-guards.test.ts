@@ -3,6 +3,7 @@ import { cpSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { eventually } from "../eventually.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
+import { openMachines, optedIn } from "../open-policy.ts";
 
 describe("stopping and recovering", function () {
   this.timeout("3m");
@@ -16,7 +17,8 @@ describe("stopping and recovering", function () {
   it("asks before following a foreign journal, refuses a denied machine, and needs no webhook secret", async () => {
     const platform = {
       lock: { file: at("lock") },
-      machines: ["m1", "m2"].map((name) => ({ name, zone: "a" })),
+      machines: ["m1", "m2"].map((name) => ({ name, zone: "a", tags: optedIn })),
+      ...openMachines,
       reach: { local: {} },
       deny: { names: ["m2"] },
       commands: {

@@ -8,6 +8,7 @@ import { textAt } from "../scratch.ts";
 import { dueOnce } from "./due-once.ts";
 import { collect, main, type Running } from "./firedrill.ts";
 import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
+import { openMachines, optedIn } from "../open-policy.ts";
 
 describe("ending a series of runs", function () {
   this.timeout("4m");
@@ -94,7 +95,8 @@ describe("ending a series of runs", function () {
     const down = { ...downCommand, hits: { role: "web" } };
     service.environment({
       reach: { local: {} },
-      machines: [{ name: "web-1", address: "127.0.0.1", zone: "a", roles: ["web"] }],
+      machines: [{ name: "web-1", address: "127.0.0.1", zone: "a", roles: ["web"], tags: optedIn }],
+      ...openMachines,
       commands: { down },
     });
     write("short.json", {

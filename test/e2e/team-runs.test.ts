@@ -12,6 +12,7 @@ import { dueOnce } from "./due-once.ts";
 import { downCommand, startSmallService, type SmallService } from "./small-service.ts";
 import { makeSshKeys } from "./ssh-keys.ts";
 import { putObjects, reader, startFront, startSeaweed, writer } from "./store-servers.ts";
+import { openMachines, optedIn } from "../open-policy.ts";
 
 const env = ["--env", "env.json"];
 const run = ["run", "short.json", "--yes", ...env];
@@ -88,7 +89,8 @@ describe("a team's runs", function () {
   it("count for betweenKills on a fresh runner, which breaks nothing if it can't read them", async () => {
     const keys = {
       reach: { local: {} },
-      machines: [{ name: "web-1", address: "127.0.0.1", zone: "a", roles: ["web"] }],
+      machines: [{ name: "web-1", address: "127.0.0.1", zone: "a", roles: ["web"], tags: optedIn }],
+      ...openMachines,
       commands: { down: { ...downCommand, hits: { role: "web" } } },
     };
     const slot = async (code: number): Promise<string> => {

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { put, textAt } from "../scratch.ts";
 import { dueOnce } from "./due-once.ts";
 import { startSmallService, type SmallService } from "./small-service.ts";
+import { openMachines } from "../open-policy.ts";
 
 describe("a drill whose fault has a lasting side effect", function () {
   this.timeout("4m");
@@ -16,6 +17,7 @@ describe("a drill whose fault has a lasting side effect", function () {
     service.environment({
       reach: { local: {} },
       machines: [{ name: "cache-1", address: "127.0.0.1", roles: ["cache"] }],
+      ...openMachines,
       healthChecks: { cache: { among: { role: "cache" }, command: "ping" } },
       commands: {
         ping: { run: ["test", "-e", "cache-up", "-a", "-n", "$name"], use: "lookup" },

@@ -19,7 +19,8 @@ async function project({ read = "/search/{{uuid}}", environment = "", keys = "ma
     cwd,
     "env.yaml",
     `name: ${basename(cwd)}
-machines: [{ name: m1, address: 127.0.0.1 }]
+machines: [{ name: m1, address: 127.0.0.1, tags: { drills: allowed } }]
+optIn: { tags: { drills: allowed } }
 reach: { local: {} }
 limits: { instances: 1 }
 traffic: { hosts: [127.0.0.1], maxRate: 200/s, maxRequests: 10000000 }

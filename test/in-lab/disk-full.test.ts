@@ -16,7 +16,13 @@ describe("a disk that fills up while a run writes its journal", () => {
     const lab = await sharedLab();
     const environment = join(runs.path, "environment.yaml");
     // The program starts inside the lab, where it may mount, so it has nothing to enter.
-    writeFileSync(environment, readFileSync(await labEnvironmentFile(lab), "utf8").replace(/^enter:\n(?: .*\n)+/m, ""));
+    writeFileSync(
+      environment,
+      readFileSync(await labEnvironmentFile(lab), "utf8").replace(
+        /^enter:\n(?: .*\n)+/m,
+        `optIn: { tags: { role: "*" } }\nlimits: { instances: 9 }\n`,
+      ),
+    );
     const disk = join(runs.path, "disk");
     mkdirSync(disk);
     const command = 'mount -t tmpfs -o size=32k tmpfs "$1" && shift && exec "$@"';

@@ -4,10 +4,21 @@ import { spawn } from "node:child_process";
 import { setTimeout as wait } from "node:timers/promises";
 import type { V1NodeList } from "@kubernetes/client-node";
 import { letsIn, makeSshKeys, sshServer } from "../e2e/ssh-keys.ts";
-import { api, clusterAdmin, createNamespace, from, kubectl, newUser, nodes } from "../kubelets/cluster/index.ts";
+import {
+  clusterSections,
+  optInNodes,
+  api,
+  clusterAdmin,
+  createNamespace,
+  from,
+  kubectl,
+  newUser,
+  nodes,
+} from "../kubelets/cluster/index.ts";
 import { onNode, run, until, useCluster, type Namespace } from "../kubelets/cluster/index.ts";
 import { stackedEtcd } from "../kubelets/cluster/layout.ts";
 import { afterTest, tempFolder } from "../scratch.ts";
+import { optedIn } from "../open-policy.ts";
 
 const [controlNode, ...workers] = nodes.map(({ name }) => name);
 const etcdctl = (...args: string[]): Promise<string> =>
@@ -58,10 +69,11 @@ async function setUp(tolerationSeconds: number) {
   const user = newUser({ place: "inside" });
   user.write("environments/default.yaml", {
     name: shop.name,
-    kubernetes: { kubeconfig: clusterAdmin, context: "kubelets" },
+    ...(await clusterSections(clusterAdmin)),
+    optIn: await optInNodes(),
     etcd: { endpoints: stackedEtcd, clusterId: BigInt(clusterId!).toString(16) },
     reach: { ssh: { config: await startSshServers() } },
-    machines: nodes.map(({ name, address }) => ({ name: name.replace("node", "rack"), address })),
+    machines: nodes.map(({ name, address }) => ({ name: name.replace("node", "rack"), address, tags: optedIn })),
     limits: { zones: 1, instances: 2, etcdMembersDown: 2 },
   });
   const drill = (name: string, ...set: string[]): string[] => [

@@ -7,6 +7,7 @@ import { commandsIn } from "../printed-commands.ts";
 import { verdictText } from "../verdict-text.ts";
 import { clusterAdmin } from "./cluster/layout.ts";
 import {
+  clusterSections,
   createNamespace,
   images,
   kubectl,
@@ -72,7 +73,7 @@ async function setUp(options: Options, { isTeam = false, reach = false, level = 
   const user = newUser({ kubeconfig });
   const env = user.write("env.yaml", {
     name: shop.name,
-    kubernetes: { kubeconfig, context: "kubelets", namespaces: [shop.name] },
+    ...(await clusterSections(kubeconfig, shop.name)),
     ...(reach && { reach: { kubernetes: { namespace: shop.name } } }),
   });
   const drill = (fault: object) => [user.write("drill.yaml", drillOf(shop.name, fault)), "--env", env];
@@ -234,7 +235,7 @@ describe("faults on containers", function () {
     const user = newUser();
     const env = user.write("env.yaml", {
       name: shop.name,
-      kubernetes: { kubeconfig: clusterAdmin, context: "kubelets", namespaces: [controlPlane.name] },
+      ...(await clusterSections(clusterAdmin, controlPlane.name)),
     });
     const ztunnel = (await controlPlane.pods("app=ztunnel"))[0]!;
     const select = { namespace: controlPlane.name, names: [ztunnel.metadata!.name] };

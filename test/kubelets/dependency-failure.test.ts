@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { RunsFolder } from "../e2e/firedrill.ts";
 import { commandsIn } from "../printed-commands.ts";
 import {
+  clusterSections,
   createNamespace,
   from,
   images,
@@ -45,7 +46,7 @@ async function setUp(web: Parameters<typeof workload>[1] = {}, mesh?: "linkerd" 
   ]);
   const kubeconfig = await shop.admin();
   const user = newUser({ kubeconfig });
-  const environment = { name: shop.name, kubernetes: { kubeconfig, context: "kubelets", namespaces: [shop.name] } };
+  const environment = { name: shop.name, ...(await clusterSections(kubeconfig, shop.name)) };
   const env = user.write("env.yaml", environment);
   const select = { namespace: shop.name, owner: "deployment/web" };
   const drill = (fault: object = {}) => [

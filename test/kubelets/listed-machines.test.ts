@@ -2,7 +2,17 @@
 import assert from "node:assert/strict";
 import { verdictText } from "../verdict-text.ts";
 import { clusterAdmin, nodes } from "./cluster/layout.ts";
-import { createNamespace, newUser, onNode, run, until, useCluster } from "./cluster/index.ts";
+import {
+  clusterSections,
+  optInNodes,
+  createNamespace,
+  newUser,
+  onNode,
+  run,
+  until,
+  useCluster,
+} from "./cluster/index.ts";
+import { optedIn } from "../open-policy.ts";
 
 const machineOf = (node: string): string => node.replace("node", "rack");
 
@@ -12,6 +22,7 @@ async function setUp() {
   const node = (await shop.pods("app=db"))[0]!.spec!.nodeName!;
   const among = { namespace: shop.name, owner: "deployment/db" };
   const user = newUser({ kubeconfig: clusterAdmin });
+  const sections = { ...(await clusterSections(clusterAdmin)), optIn: await optInNodes() };
   const files = (fault: object, rules: object): string[] => [
     user.write("drill.yaml", {
       name: "listed",
@@ -27,9 +38,9 @@ async function setUp() {
     "--env",
     user.write("env.yaml", {
       name: shop.name,
-      kubernetes: { kubeconfig: clusterAdmin, context: "kubelets" },
+      ...sections,
       reach: { kubernetes: { namespace: shop.name } },
-      machines: nodes.map(({ name, address, zone }) => ({ name: machineOf(name), address, zone })),
+      machines: nodes.map(({ name, address, zone }) => ({ name: machineOf(name), address, zone, tags: optedIn })),
       ...rules,
     }),
   ];

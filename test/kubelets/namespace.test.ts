@@ -4,6 +4,7 @@ import { parse } from "yaml";
 import { textAt } from "../scratch.ts";
 import { api, createNamespace, kubectl, newUser, requireNoRequests, until, useCluster } from "./cluster/index.ts";
 import { installMesh } from "./mesh/index.ts";
+import { openNamespaces } from "../open-policy.ts";
 
 const file = "environments/default.yaml";
 
@@ -55,11 +56,14 @@ describe("a team with the admin role in one namespace, and only the API server i
     await team.expectExit(0, "during", "--", "sleep", "3");
   });
 
-  it("is refused where the namespace isn't the one in its file, and needs no uid in a file of its own", async () => {
+  it("is refused where the namespace isn't the one in its file, and is told the uid that a file of its own lacks", async () => {
     const { team, namespace, kubeconfig } = await newTeam();
     const kubernetes = { kubeconfig, context: "kubelets", namespaces: [namespace.name] };
     const plan = ["plan", "pod-kill", "--set", "workload=checkout", "--env"];
-    await team.expectExit(0, ...plan, team.write("own.yaml", { name: "own", kubernetes }));
+    const own = (more: object) =>
+      team.write("own.yaml", { name: "own", kubernetes: { ...kubernetes, ...more }, ...openNamespaces });
+    const { stderr: refusal } = await team.expectExit(3, ...plan, own({}));
+    await team.expectExit(0, ...plan, own({ namespaceUid: /^ {2}namespaceUid: (\S+)$/m.exec(refusal)?.[1] }));
 
     const other = team.write("other.yaml", { name: "own", kubernetes: { ...kubernetes, namespaceUid: "another" } });
     for (const command of [plan, ["recover", "--sweep", "--yes", "--env"]]) {

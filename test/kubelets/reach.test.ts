@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { afterTest } from "../scratch.ts";
-import { clusterAdmin, createNamespace, kubectl, newUser, useCluster } from "./cluster/index.ts";
+import { optInNodes, clusterAdmin, createNamespace, kubectl, newUser, useCluster } from "./cluster/index.ts";
 
 describe("node-drain, where only some nodes run the workload", function () {
   this.timeout("6m");
@@ -48,6 +48,7 @@ describe("node-drain, where only some nodes run the workload", function () {
         clusterUid: await kubectl("get", "namespace", "kube-system", "--output=jsonpath={.metadata.uid}"),
         namespaces: [shop.name],
       },
+      optIn: await optInNodes(),
       limits: { nodes: 1, pods: 10 },
     });
     const drill = ["node-drain", "--set", `workload=${shop.name}/plain`, "--env", "env.yaml"];

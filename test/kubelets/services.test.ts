@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createNamespace, newUser, until, useCluster, type Namespace } from "./cluster/index.ts";
+import { clusterSections, createNamespace, newUser, until, useCluster, type Namespace } from "./cluster/index.ts";
 import { dnsAddress } from "./cluster/layout.ts";
 import { installMesh } from "./mesh/index.ts";
 
@@ -9,7 +9,7 @@ async function teamOf(shop: Namespace, settings: object = {}, place: "laptop" | 
   const user = newUser({ kubeconfig, place });
   user.write("env.yaml", {
     name: "staging",
-    kubernetes: { kubeconfig, context: "kubelets", namespaces: [shop.name] },
+    ...(await clusterSections(kubeconfig, shop.name)),
     traffic: { hosts: [`*.${shop.name}.svc`], maxRate: "100/s", maxRequests: 1_000_000 },
     observers: {},
     dns: { server: dnsAddress },

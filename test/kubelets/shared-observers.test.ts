@@ -4,7 +4,16 @@ import { join } from "node:path";
 import type { CoreV1EventList } from "@kubernetes/client-node";
 import { createClusterCertificates } from "../../lab/kubernetes/certificates.ts";
 import { unansweredCallersOf } from "./cluster/conntrack.ts";
-import { api, createNamespace, images, newUser, until, useCluster, type Namespace } from "./cluster/index.ts";
+import {
+  clusterSections,
+  api,
+  createNamespace,
+  images,
+  newUser,
+  until,
+  useCluster,
+  type Namespace,
+} from "./cluster/index.ts";
 import { dnsAddress } from "./cluster/layout.ts";
 import { installMesh } from "./mesh/index.ts";
 
@@ -23,7 +32,7 @@ async function teamOf(shop: Namespace) {
   const ca = user.write("ca.pem", (await createClusterCertificates(["web"])).ca);
   user.write("env.yaml", {
     name: "staging",
-    kubernetes: { kubeconfig, context: "kubelets", namespaces: [shop.name] },
+    ...(await clusterSections(kubeconfig, shop.name)),
     traffic: { hosts: [`*.${shop.name}.svc`], maxRate: "100/s", maxRequests: 1_000_000, ca },
     observers: {},
     dns: { server: dnsAddress },

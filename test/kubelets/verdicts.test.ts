@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import type { KubernetesObject, V1Pod } from "@kubernetes/client-node";
 import { afterTest } from "../scratch.ts";
 import {
+  clusterSections,
   api,
   apply,
   clusterAdmin,
@@ -28,8 +29,7 @@ function verdicts(): void {
   beforeEach(async () => {
     shop = await createNamespace("kubelets-verdicts", { labels: { drills: "allowed" } });
     user = newUser();
-    const kubernetes = { kubeconfig: clusterAdmin, context: "kubelets", namespaces: [shop.name] };
-    user.write("environments/default.yaml", { name: shop.name, kubernetes });
+    user.write("environments/default.yaml", { name: shop.name, ...(await clusterSections(clusterAdmin, shop.name)) });
   });
 
   /** A drill with one fault, in which the Service must always have an address that answers. */

@@ -4,7 +4,7 @@ import type { Outage } from "../../runner/judging/index.ts";
 import { afterTest } from "../scratch.ts";
 import { verdictText } from "../verdict-text.ts";
 import { isGood, type Seen } from "./cluster/client.ts";
-import { createNamespace, from, newUser, run, until, useCluster, workload } from "./cluster/index.ts";
+import { clusterSections, createNamespace, from, newUser, run, until, useCluster, workload } from "./cluster/index.ts";
 import type { Namespace, WorkloadOptions } from "./cluster/index.ts";
 import { clusterAdmin, dnsAddress, nodes, podRange } from "./cluster/layout.ts";
 import { namespaceNamed } from "./cluster/namespace.ts";
@@ -18,7 +18,7 @@ async function teamOf(shop: Namespace, place: "laptop" | "inside", { observers =
   const user = newUser({ kubeconfig, place });
   user.write("env.yaml", {
     name: "staging",
-    kubernetes: { kubeconfig, context: "kubelets", namespaces: [shop.name] },
+    ...(await clusterSections(kubeconfig, shop.name)),
     traffic: { hosts: [`*.${shop.name}.svc`], maxRate: "100/s", maxRequests: 1_000_000 },
     observers,
     dns: { server: dnsAddress },

@@ -10,6 +10,7 @@ import type { Raw } from "../raw.ts";
 import { afterTest, tempFolder } from "../scratch.ts";
 import { startCloud, type Reconcile } from "./cloud.ts";
 import { relayTo } from "./isolated.ts";
+import { wideLimits } from "../open-policy.ts";
 
 /** A Deployment whose pods each fill a node. @param pod replaces keys of the pods' spec */
 export function deployment(name: string, replicas: number, pod: object = {}) {
@@ -88,6 +89,7 @@ export async function startKwokCluster(moto: Moto, given: (file: string) => stri
   const environment = {
     kubernetes: { kubeconfig, context: "local", clusterUid },
     optIn: { tags: optIn, labels: { ...optIn } },
+    limits: wideLimits,
   };
   return { ...cloud, api, home, access, environment, kubectl, create, get, readyPods, startAutoscaler };
 }

@@ -109,7 +109,7 @@ function newUser(environment: object): User {
     roles: { app: { role: "app" } },
     optIn: { tags: optIn },
     traffic: { hosts: ["127.0.0.1"], maxRate: "20/s", maxRequests: 5_000 },
-    limits: { zones: 1, instances: 3 },
+    limits: { zones: 1, instances: 3, databases: 2, caches: 2, tasks: 9 },
   };
   put(home, "env.yaml", stringify({ ...defaults, ...environment }));
   const start = (...args: string[]): Running => {

@@ -23,3 +23,4 @@ export function useCluster({ isStacked = false } = {}): void {
     afterTest(down);
   });
 }
+export { clusterSections, optInNodes } from "./environment.ts";
