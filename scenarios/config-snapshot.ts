@@ -70,8 +70,12 @@ export class ConfigSnapshot {
    * @returns whether the digest is the recorded one
    */
   matches(name: string, digest: string): boolean {
-    if (!this.#digests.has(name)) this.#digests.set(name, digest);
-    return this.#digests.get(name) === digest;
+    return this.remember(name, digest) === digest;
+  }
+
+  /** For a fact that isn't a file. Returns the value of the first call for this name. */
+  remember(name: string, value: string): string {
+    return this.#digests.getOrInsert(name, value);
   }
 
   /** Writes the files that the folder doesn't have yet. Only their owner may read them, as they may hold secrets. */

@@ -6,6 +6,7 @@ import { exitCodes, ExpectedError, messageOf, realClock } from "../../runner/cor
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { Notice } from "../../runner/notifying/index.ts";
+import { pinDestination } from "../../runner/platform/index.ts";
 import { leftRuns } from "../../runner/recovery/index.ts";
 import { activeSnapshot } from "../../scenarios/config-snapshot.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
@@ -65,7 +66,10 @@ export function campaignHost(input: HostInput): CampaignHost {
   return {
     clock: realClock,
     environments: new Map([...platforms].map(([key, { environment }]) => [key, environment])),
-    lock: (environment, wait) => lockForCampaign(input, environment, wait),
+    async lock(environment, wait) {
+      for (const platform of platforms.values()) await pinDestination(platform.environment, process.env);
+      return lockForCampaign(input, environment, wait);
+    },
     ...processLauncher({ ...setup, wordsOf, scenarioOf }),
     async approval(drill) {
       const { environment, flags: platform } = platformOf(drill);

@@ -15,6 +15,7 @@ import {
   protectedGroups,
   argumentsFor,
   checkFault,
+  destinationPart,
   injectFault,
   storedState,
   undoFromRecord,
@@ -80,6 +81,7 @@ export class Injection {
   readonly #blockers: Blocker[] = [];
   /** When the injection timed out, with a call in flight whose outcome will never be known. */
   #cutShortMs: number | undefined;
+  #destination: UndoRecord = {};
   #stopFollowing: (() => Promise<void>) | undefined;
 
   constructor(spec: FaultSpec, plan: PlannedFault, input: InjectionInput, checks: LateChecks) {
@@ -101,8 +103,10 @@ export class Injection {
    * Writes the undo record to disk without touching the platform. Throws if the fault must not be injected after all.
    */
   async recordIntent(inventory: Inventory, signal: AbortSignal): Promise<void> {
-    const { journal, records } = this.#input;
+    const { journal, records, world } = this.#input;
     const { spec, plan, kind } = this;
+    this.#destination = await destinationPart(kind, world);
+    this.record = { ...this.record, ...this.#destination };
     const sum = this.isResponse ? null : quorumSum(takenAtOnce(plan), inventory);
     const observed = plan.unobservable ?? (kind.isActive ? true : undefined);
     journal.append("fault.intent", {
@@ -111,7 +115,7 @@ export class Injection {
       says: plan.says,
       sum: sum ? describeSum(sum) : "",
       targets: plan.targets,
-      undo: plan.undo,
+      undo: plan.undo && this.record,
       ...(observed !== undefined && { observed }),
       ...(this.isResponse
         ? { respondsTo: spec.after! }
@@ -306,8 +310,8 @@ export class Injection {
       amend: async (record) => {
         deadline.throwIfAborted();
         this.#checks.requireUnmarked(record);
-        this.record = record;
-        journal.append("fault.amended", { fault: this.spec.id, undo: record });
+        this.record = { ...record, ...this.#destination };
+        journal.append("fault.amended", { fault: this.spec.id, undo: this.record });
         await journal.commit();
       },
       note: this.#note,

@@ -34,7 +34,7 @@ import {
   type RunNote,
 } from "../journal/index.ts";
 import { judgeRun, withNotifications, type JudgedRun, type RunFacts } from "../judging/index.ts";
-import { undoFromRecord, type Kinds } from "../kinds/index.ts";
+import { destinationPart, undoFromRecord, type Kinds } from "../kinds/index.ts";
 import { exportTelemetry, notifierFor, type NoticeWords, type Notifier } from "../notifying/index.ts";
 import {
   notGranted,
@@ -173,6 +173,7 @@ export async function runDrill(input: DrillInput): Promise<JudgedRun> {
       ...host,
     });
     teardown.defer("the connections", () => world.close());
+    if (environment.commands ?? environment.plugins) await world.programs();
     const unverified = await requireVerifiedTls(world, host.variables);
     const folder = resolve(input.out, id);
     // Lock before taking the inventory, so that the plan is not based on what another run has broken.
@@ -251,7 +252,10 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
 
   const toUndo = [...prepared.plan.faults, ...(prepared.plan.responses ?? [])].filter(({ undo }) => undo !== null);
   const mayLeave = toUndo.length > 0;
-  const untagged = toUndo.flatMap((fault) => (fault.repeat ? [] : (untaggedOf(fault, input) ?? [])));
+  const described = await Promise.all(
+    toUndo.filter(({ repeat }) => !repeat).map((one) => untaggedOf(one, input, world)),
+  );
+  const untagged = described.filter((one) => one !== undefined);
   if (mayLeave) await lock.mayBreak(untagged);
   // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
@@ -309,7 +313,7 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
       await lock.renew(signal, hasInjected);
     },
     async announceRepeat(fault, signal) {
-      const own = untaggedOf(fault, input);
+      const own = await untaggedOf(fault, input, world);
       if (own)
         await withDeadline(realClock, announceWithinMs, "the lock", () => lock.mayBreak([...untagged, own]), signal);
     },
@@ -332,10 +336,11 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
 }
 
 /** A fault that leaves no mark on the platform is described in the lock instead. */
-function untaggedOf(
+async function untaggedOf(
   planned: PlannedFault,
   { id, scenario, kinds, environment }: DrillInput,
-): UntaggedFault | undefined {
+  world: World,
+): Promise<UntaggedFault | undefined> {
   const { id: fault, kind, undo } = planned;
   if (!kinds.faults[kind]!.isUntagged || !undo) return undefined;
   const drill = scenario.name;
@@ -345,7 +350,8 @@ function untaggedOf(
     run: { id, drill },
     isPending: () => true,
   });
-  return { fault, byHand: commands.map(singleLine).join("\n"), planned: { drill, kind, maxMs, undo } };
+  const stored = { ...undo, ...(await destinationPart(kinds.faults[kind]!, world)) };
+  return { fault, byHand: commands.map(singleLine).join("\n"), planned: { drill, kind, maxMs, undo: stored } };
 }
 
 async function prepareSafely(input: DrillInput, { world, unverified }: Locked): Promise<Prepared> {

@@ -38,7 +38,14 @@ export { drillWithFault, drillWithProbe } from "./example-drills.ts";
 export { checkFault, checkRecordedFault, hasOwnCheck } from "./lifecycle/check.ts";
 export { injectFault } from "./lifecycle/inject.ts";
 export { prepareFault } from "./lifecycle/plan.ts";
-export { claimedBy, protectedGroups, reachedBy, recordFromTags, reducedToPlan } from "./lifecycle/record.ts";
+export {
+  claimedBy,
+  destinationPart,
+  protectedGroups,
+  reachedBy,
+  recordFromTags,
+  reducedToPlan,
+} from "./lifecycle/record.ts";
 export { argumentsFor, storedState, undoMs } from "./lifecycle/steps.ts";
 export { notBegun, undoFromRecord, type Undo } from "./lifecycle/undo.ts";
 export { releasedLayoutOf } from "./released/layouts.ts";

@@ -5,6 +5,7 @@ import { changeFeed } from "./changes.ts";
 import { lookupBy } from "./network.ts";
 import type { KubernetesConnection, KubernetesOptions, LoadedKubeconfig } from "./kubernetes/index.ts";
 import { ownHost, type OwnHost } from "./own-host.ts";
+import type { ProgramAccess } from "./programs/index.ts";
 import type { Variables } from "./proxy.ts";
 import { connectStores } from "./stores.ts";
 import type { ObserverPool } from "./observers/index.ts";
@@ -72,6 +73,8 @@ export function connect(
       if ("close" in made) among.push(async () => (made as { close(): unknown }).close());
       return made;
     });
+  const openLink =
+    links.aws ?? (async () => (await import("./aws/link.ts")).linkToAws(part("aws"), { variables, mask }));
   const hooks: AwsHooks = {
     userAgent: agent,
     turn: (call) => pace.turn(call),
@@ -80,11 +83,11 @@ export function connect(
     changed: changes.tell,
     clock,
     variables,
-    link: once(links.aws ?? (async () => (await import("./aws/link.ts")).linkToAws(part("aws"), { variables, mask }))),
+    link: once(openLink),
   };
   const dns = client(async () => (await import("./dns/client.ts")).connectDns(environment.dns?.server, variables));
   const ssm = client(async () => (await import("./aws/ssm.ts")).connectSsm(part("aws"), hooks));
-  const kubernetes = client(async () =>
+  const openKubernetes = async () =>
     (await import("./kubernetes/client.ts")).connectKubernetes(part("kubernetes"), {
       userAgent,
       clock,
@@ -93,8 +96,20 @@ export function connect(
       variables,
       snapshot,
       load: links.kubernetes,
-    }),
-  );
+    });
+  const kubernetes = client(openKubernetes);
+  const programs = client(async (): Promise<ProgramAccess> => {
+    const { askAccount, askCluster } = await import("./still-same.ts");
+    // New clients read the user's files as they are now, as a program would.
+    const openSts = async () =>
+      (await import("./aws/sts.ts")).connectSts(part("aws"), { ...hooks, link: once(openLink) });
+    return (await import("./programs/access.ts")).openProgramAccess(environment, variables, {
+      cluster: () => askCluster(environment, clock, client(openKubernetes)),
+      account: () => askAccount(environment, clock, client(openSts)),
+    });
+  });
+  const openCommands = async (own: { readonly mask?: Mask }) =>
+    (await import("./machines/commands.ts")).connectCommands({ variables, clock, snapshot, programs, ...own });
   const credentials = client(async () => {
     const sources = isObserver ? undefined : await import("./credentials/sources.ts");
     const options: Parameters<NonNullable<typeof sources>["grantSource"]>[2] = {
@@ -104,7 +119,7 @@ export function connect(
       variables,
       userAgent,
       lookup: async () => lookupBy(await dns(), clock),
-      commands: async () => (await import("./machines/commands.ts")).connectCommands({ variables, clock, snapshot }),
+      commands: () => openCommands({}),
       linkToAws: async (access) => (await import("./aws/link.ts")).linkToAws(access, { variables, mask }),
     };
     return (await import("./credentials/client.ts")).openCredentials(environment, {
@@ -137,7 +152,7 @@ export function connect(
   );
   const commands = client(async () => {
     part("commands");
-    return (await import("./machines/commands.ts")).connectCommands({ variables, clock, mask, snapshot });
+    return openCommands({ mask });
   });
   const http = client(async () =>
     (await import("./http/client.ts")).connectHttp(await dns(), {
@@ -206,6 +221,7 @@ export function connect(
       }),
     ),
     commands,
+    programs,
     dns,
     tcp: client(async () => (await import("./tcp.ts")).connectTcp(clock)),
     credentials,

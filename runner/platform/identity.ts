@@ -6,6 +6,7 @@ import { etcdRefusals } from "./etcd/index.ts";
 import { isForbidden, versionOf, whoAreWe } from "./kubernetes/index.ts";
 import { isLoopback } from "./network.ts";
 import type { Variables } from "./proxy.ts";
+import { accountRefusals, kubernetesRefusals } from "./still-same.ts";
 import type { World } from "./world.ts";
 
 /** The platform's identity, according to its APIs. Undefined: the environment file doesn't call for it. */
@@ -56,11 +57,7 @@ export function awsRefusals({ aws }: Environment, { accountId, regions = [], gro
   const strangers = (groupAccounts ?? [""]).filter((account) => account !== aws.accountId);
   const elsewhere = regions.filter((region) => region !== aws.region);
   return [
-    ...(accountId === aws.accountId
-      ? []
-      : [
-          `the credentials belong to AWS account ${accountId || "(unknown)"}, but the environment file names ${aws.accountId}; log in to that one, or name another environment file`,
-        ]),
+    ...accountRefusals({ aws }, accountId),
     ...(strangers.length === 0
       ? []
       : [
@@ -71,22 +68,6 @@ export function awsRefusals({ aws }: Environment, { accountId, regions = [], gro
       : [
           `AWS answers from region ${elsewhere.map(shown).join(", ") || "(unknown)"}, but the environment file names ${aws.region}; check aws.region and aws.endpoint`,
         ]),
-  ];
-}
-
-/** Why this is not the Kubernetes cluster that the environment file names; empty when it is, or it names none. */
-export function kubernetesRefusals(
-  { kubernetes }: Environment,
-  { clusterUid }: Pick<Identity, "clusterUid">,
-): string[] {
-  const named = kubernetes?.clusterUid ?? kubernetes?.namespaceUid;
-  if (named === undefined || clusterUid === named) return [];
-  if (kubernetes?.namespaceUid !== undefined)
-    return [
-      `in context ${kubernetes.context}, namespace ${kubernetes.namespaces![0]} ${clusterUid ? `has uid ${clusterUid}` : "doesn't exist"}, but the environment file names ${named}; check kubernetes.kubeconfig and kubernetes.context, or change kubernetes.namespaceUid if the namespace was recreated`,
-    ];
-  return [
-    `context ${kubernetes?.context} leads to Kubernetes cluster ${shown(clusterUid ?? "")}, but the environment file names ${named}; check kubernetes.kubeconfig and kubernetes.context`,
   ];
 }
 

@@ -15,6 +15,9 @@ export * from "./linkerd/index.ts";
 export * from "./machines/index.ts";
 export type * from "./monitoring/index.ts";
 export * from "./observers/index.ts";
+export { aimedAt } from "./aimed-world.ts";
+export * from "./programs/index.ts";
+export { kubernetesRefusals, provenOther, type IdentifiedPart } from "./still-same.ts";
 export { askOnce, listingPodsOnce, snapshotWorld } from "./snapshot.ts";
 export * from "./store.ts";
 export { swapFile, unless } from "./swap-file.ts";
@@ -52,7 +55,6 @@ export {
   askWhoWeAre,
   awsRefusals,
   deniedBy,
-  kubernetesRefusals,
   otherPlatform,
   platformIds,
   whichPlatform,

@@ -22,6 +22,7 @@ import {
 } from "../kinds/index.ts";
 import { actFor, byHandText, codeOf, countChanges, isConflict, type World } from "../platform/index.ts";
 import { trackProgress } from "./progress.ts";
+import { aimUndo } from "./same-platform.ts";
 import { lookUntilFound, waitUntil } from "./ownership-tags.ts";
 
 const retryAfterMs = 500;
@@ -138,6 +139,8 @@ export async function undoFault({
   if (!undo) return { verified: false, said: `fault ${id} left an undo record, but its kind has no undo` };
   // An earlier undo would miss that call, and remove the ownership tags needed to find its effect.
   if (cutShortMs !== undefined) await clock.sleep(cutShortMs + arrivesWithinMs - clock.now());
+  const aim = await aimUndo(undo, world, clock);
+  let otherPlatform = await aim.otherPlatform();
   const untilMs = clock.now() + (timeoutMs ?? undo.timeoutMs());
   const attempt = undoAttempts(undo.attempt);
   let attemptMs = 0;
@@ -169,6 +172,7 @@ export async function undoFault({
     ...(uses.size > 0 && { dependencyUse: [...uses.values()] }),
   });
   while (clock.now() < untilMs) {
+    if (otherPlatform !== undefined) return { verified: false, said: otherPlatform, ...found() };
     awaited = undefined;
     attemptMs = clock.now();
     const changed = new Set<string>();
@@ -177,7 +181,7 @@ export async function undoFault({
       const said = await withDeadline(clock, untilMs - clock.now(), `undo of ${id}`, (signal) =>
         actFor({ fault: id, during: "undo" }, () =>
           attempt({
-            world,
+            world: aim.world,
             clock,
             run,
             signal,
@@ -215,7 +219,10 @@ export async function undoFault({
       failure = said;
     }
     await clock.sleep(retryAfterMs);
+    // An API that comes back may be another platform's.
+    if (clock.now() < untilMs) otherPlatform = await aim.otherPlatform();
   }
+  failure += await aim.explainFailure();
   const commandsFor = (isPending: IsPending) => undo.byHand({ environment: world.environment, run, isPending });
   const byHand = byHandText(world.environment, commandsFor(progress.isPending), undo.isInWords);
   const isNoneLeft = byHand === "" && commandsFor(() => true).length > 0;

@@ -27,7 +27,7 @@ export const mutants: readonly Mutant[] = [
     name: "what an injection learns is not written down",
     seed: 118,
     file: "runner/execution/injection.ts",
-    code: 'journal.append("fault.amended", { fault: this.spec.id, undo: record });',
+    code: 'journal.append("fault.amended", { fault: this.spec.id, undo: this.record });',
     instead: "",
   },
   {

@@ -242,6 +242,7 @@ export function worldFor({
   const world: Partial<Record<keyof World, unknown>> = {
     ...(connected ?? fakes),
     written: nothingWritten,
+    programs: real.programs,
     ...platform.aws.managed.clients(atOnce),
     // ARC, FIS and WAF speak JSON, and commands in containers go through a WebSocket: neither is simulated.
     ...(connected && {

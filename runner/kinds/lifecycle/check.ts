@@ -1,7 +1,9 @@
 import { z } from "zod";
 import { ExpectedError, listed, type FaultPlan, type UndoRecord } from "../../core/index.ts";
+import { aimedAt } from "../../platform/index.ts";
 import type { ActiveCheck, EffectCheck, ObserveContext } from "../fault-context.ts";
 import type { Fault } from "../fault.ts";
+import { destinationIn } from "./record.ts";
 import { configuredFor, faultState, readPlan, readRecord, type Step, type Work } from "./steps.ts";
 
 export const defaultCheckMs = 10_000;
@@ -23,7 +25,14 @@ export async function checkRecordedFault(
   record: UndoRecord,
   context: ObserveContext,
 ): Promise<readonly EffectCheck[]> {
-  return checkAll(kind, readRecord(kind, record), context);
+  const destination = destinationIn(record);
+  if (!destination) return checkAll(kind, readRecord(kind, record), context);
+  const world = await aimedAt(context.world, destination);
+  const checks = await checkAll(kind, readRecord(kind, record), { ...context, world });
+  // Without its login, a check may say no because it has failed.
+  const withheld = checks.some(({ inForce }) => inForce) ? [] : await (await world.programs()).withheld();
+  if (withheld.length > 0) throw new ExpectedError(withheld.join("; "));
+  return checks;
 }
 
 function checkAll(kind: Fault, work: Work, context: ObserveContext): Promise<readonly EffectCheck[]> {

@@ -2,10 +2,44 @@
 import type { FaultSpec } from "../../../scenarios/schema.ts";
 import type { FaultPlan, Group, UndoRecord } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
-import type { MachineRef } from "../../platform/index.ts";
+import {
+  destinationSchema,
+  type ProgramDestination,
+  type IdentifiedPart,
+  type MachineRef,
+  type World,
+} from "../../platform/index.ts";
 import type { TaggedResource } from "../fault-context.ts";
 import type { Fault } from "../fault.ts";
 import { storedState } from "./steps.ts";
+
+function runsPrograms(kind: Fault): boolean {
+  return kind.host !== undefined || kind.needs?.includes("commands") === true;
+}
+
+/**
+ * What a stored record has besides the planned one: the cluster and the account that the fault's commands or plugin go
+ * to. Those differ between people, so the plan that they approve doesn't have them.
+ */
+export async function destinationPart(kind: Fault, world: World): Promise<UndoRecord> {
+  return runsPrograms(kind) ? { programDestination: (await world.programs()).destination } : {};
+}
+
+/** Undefined for a fault without programs, and in the records of earlier versions. */
+export function destinationIn(record: UndoRecord): ProgramDestination | undefined {
+  return destinationSchema.safeParse(record["programDestination"]).data;
+}
+
+/** The platforms that the undo of such a fault may change. */
+export function platformsOf(kind: Fault): IdentifiedPart[] {
+  const { needs = [], permissions } = kind;
+  const uses = {
+    aws: runsPrograms(kind) || permissions.iam.length > 0,
+    kubernetes: runsPrograms(kind) || needs.includes("kubernetes") || kind.requirements !== undefined,
+    etcd: needs.includes("etcd"),
+  };
+  return (["aws", "kubernetes", "etcd"] as const).filter((part) => uses[part]);
+}
 
 /** The ids of what only one fault can change at a time. */
 export function claimedBy(kind: Fault | undefined, record: UndoRecord | null): readonly string[] {

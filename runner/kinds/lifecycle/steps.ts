@@ -95,7 +95,8 @@ export function readRecord(kind: Fault, record: UndoRecord): Work {
 }
 
 /** The state in an undo record, validated by the fault's `record`. Without one, it is the rest of the record as it is. */
-export function storedState(kind: Fault, { fault: _fault, lastsMs: _lastsMs, ...state }: UndoRecord): object {
+export function storedState(kind: Fault, record: UndoRecord): object {
+  const { fault: _fault, lastsMs: _lastsMs, programDestination: _destination, ...state } = record;
   return kind.record?.parse(state) ?? state;
 }
 

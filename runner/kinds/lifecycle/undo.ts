@@ -1,7 +1,9 @@
 import { messageOf, pauseMs, withDeadline, type UndoRecord } from "../../core/index.ts";
+import type { ProgramDestination, IdentifiedPart } from "../../platform/index.ts";
 import type { ByHandContext, FaultContext } from "../fault-context.ts";
 import { defaultUndoneBy, type Fault } from "../fault.ts";
 import { checkStep, defaultCheckMs, on, where } from "./check.ts";
+import { destinationIn, platformsOf } from "./record.ts";
 import { configuredFor, faultState, readRecord, storedState, undoMs, type Step, type Work } from "./steps.ts";
 
 /** The message for an injection that never got as far as its first change. */
@@ -32,6 +34,10 @@ export interface Undo {
   byHand(context: Omit<ByHandContext, "fault">): readonly string[];
   /** Whether `byHand` returns sentences instead of commands. */
   readonly isInWords?: boolean;
+  /** The platforms whose identity is checked before each attempt. */
+  readonly platforms?: readonly IdentifiedPart[];
+  /** Where the fault's commands or plugin went. Records of earlier versions don't say. */
+  readonly destination?: ProgramDestination | undefined;
 }
 
 /** Undefined for a kind that has no undo. */
@@ -47,6 +53,8 @@ export function undoFromRecord(kind: Fault, record: UndoRecord): Undo | undefine
       kind.byHand?.(storedState(kind, record), { ...context, fault: String(record["fault"]) }) ??
       (kind.record ? [] : describeSteps(kind, record, context)),
     isInWords: !kind.byHand,
+    platforms: platformsOf(kind),
+    destination: destinationIn(record),
   };
 }
 

@@ -83,8 +83,9 @@ function probeOf(plugin: PluginFile, { schema, ...description }: Description, in
       const onBug = (error: unknown): void =>
         context.failRun?.(new ExpectedError(`the plugin of probe ${context.name} failed: ${messageOf(error)}`));
       const dnsServer = context.world.environment.dns?.server;
+      const access = await context.world.programs();
       return {
-        ...(await startPlugin(plugin, { ...context, settings, dnsServer, isPrivate, onFailure: onBug })),
+        ...(await startPlugin(plugin, { ...context, access, settings, dnsServer, isPrivate, onFailure: onBug })),
         onBug,
       };
     },

@@ -8,6 +8,7 @@ import type { Readable } from "node:stream";
 import { text as readAll } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import { ExpectedError, hasCode, jsonOf, killGroup, messageOf, scheduleOnceRead, time } from "../../core/index.ts";
+import type { ProgramAccess } from "../../platform/index.ts";
 import type { ProbeContext } from "../probe.ts";
 import { onlyOwnWords } from "./own-words.ts";
 import {
@@ -28,6 +29,7 @@ const closeTimeoutMs = 1000;
 const maxBlockedMs = 5000;
 const maxOutputLength = 4096;
 const maxOutputLines = 20;
+const cancelled = { value: "unknown", why: "cancelled" };
 const notLoaded = `it did not load within ${time(loadTimeoutMs)}`;
 
 const nodeArguments = (): string[] => [
@@ -94,6 +96,8 @@ interface PluginInput extends Pick<ProbeContext, "clock" | "name" | "note" | "ti
   /** It may see responses that must not be recorded. */
   readonly isPrivate: boolean;
   readonly isFault?: true;
+  /** Undefined outside of an environment, where it inherits this process's variables. */
+  readonly access: ProgramAccess | undefined;
   /** Called when the process has failed, outside of any check. */
   onFailure(error: Error): void;
 }
@@ -102,8 +106,10 @@ interface PluginInput extends Pick<ProbeContext, "clock" | "name" | "note" | "ti
 export async function startPlugin(plugin: PluginFile, input: PluginInput): Promise<PluginSession> {
   const { clock, settings, dnsServer, isPrivate } = input;
   const filter = isPrivate ? onlyOwnWords(plugin) : (text: string) => text;
+  const login = await input.access?.login();
   const child = spawn(process.execPath, nodeArguments(), {
     ...spawnOptions(plugin),
+    env: login?.variables,
     stdio: ["pipe", "pipe", "pipe", "ipc"],
   });
   const checks = new Map<number, PromiseWithResolvers<object> & { readonly services: Services }>();
@@ -134,6 +140,7 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   child.on("exit", (code, signal) => {
     kill();
     hasExited = true;
+    login?.release();
     fail(`it exited with ${code ?? signal}`);
     exited.resolve();
   });
@@ -180,13 +187,15 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   if (input.isFault) for (const handle of [child, child.channel, ...(outputs as Socket[])]) handle?.unref();
 
   const request: PluginSession["request"] = async (signal, services, operation) => {
+    await login?.refresh();
     if (state === "ended") throw failure;
+    if (signal.aborted) return cancelled;
     const [id, result] = [++lastId, Promise.withResolvers<object>()];
     lastServices = services;
     checks.set(id, { ...result, services });
     const onAbort = (): void => {
       send({ type: "abort", id });
-      result.resolve({ value: "unknown", why: "cancelled" });
+      result.resolve(cancelled);
     };
     setMaxListeners(0, signal);
     signal.addEventListener("abort", onAbort);

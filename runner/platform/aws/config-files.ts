@@ -27,20 +27,7 @@ export async function readAwsFiles(): Promise<AwsFiles> {
     // An unreadable file counts as empty, as it does for the AWS CLI.
     [configPath, credentialsPath].map((path) => textOrEmpty(inFull(path), limitBytes)),
   );
-  const files = {
-    profile: new Map<string, Settings>(),
-    "sso-session": new Map<string, Settings>(),
-    services: new Map<string, Settings>(),
-  };
-  const add = (kind: keyof AwsFiles, name: string, settings: Settings): void =>
-    void files[kind].set(name, { ...files[kind].get(name), ...settings });
-  for (const { header, settings } of sectionsIn(config!)) {
-    const [kind = "", name, ...more] = wordsOf(header);
-    if (header === "default") add("profile", header, settings);
-    else if (Object.hasOwn(files, kind) && name !== undefined && more.length === 0)
-      add(kind as keyof AwsFiles, name, settings);
-  }
-  for (const { header, settings } of sectionsIn(credentials!)) add("profile", header, settings);
+  const files = parseAwsFiles(config!, credentials!);
   // Exported, but marked internal. The public `configFilepath` would need a copy of the keys on disk, and `fromIni`
   // doesn't pass it on to SSO profiles.
   const { externalDataInterceptor } = await import("@smithy/core/config");
@@ -48,6 +35,25 @@ export async function readAwsFiles(): Promise<AwsFiles> {
     for (const one of [path, inFull(path)])
       externalDataInterceptor.interceptFile(one, path === configPath ? forSdk(files) : "");
   }
+  return files;
+}
+
+/** Merges the texts of a config file and a credentials file. */
+export function parseAwsFiles(config: string, credentials: string): AwsFiles {
+  const files = {
+    profile: new Map<string, Settings>(),
+    "sso-session": new Map<string, Settings>(),
+    services: new Map<string, Settings>(),
+  };
+  const add = (kind: keyof AwsFiles, name: string, settings: Settings): void =>
+    void files[kind].set(name, { ...files[kind].get(name), ...settings });
+  for (const { header, settings } of sectionsIn(config)) {
+    const [kind = "", name, ...more] = wordsOf(header);
+    if (header === "default") add("profile", header, settings);
+    else if (Object.hasOwn(files, kind) && name !== undefined && more.length === 0)
+      add(kind as keyof AwsFiles, name, settings);
+  }
+  for (const { header, settings } of sectionsIn(credentials)) add("profile", header, settings);
   return files;
 }
 

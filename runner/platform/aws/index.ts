@@ -19,7 +19,12 @@ export {
 export type { Activity, AutoScalingClient } from "./auto-scaling.ts";
 export { callPace, type CallCounts } from "./call-pace.ts";
 export type { Alarm, CloudWatchClient } from "./cloudwatch.ts";
-export { configuredEndpoints, configuredRegion } from "./config-files.ts";
+export {
+  configuredEndpoints,
+  configuredRegion,
+  parseAwsFiles,
+  type Settings as ProfileSettings,
+} from "./config-files.ts";
 export type { Launch } from "./ec2-dry-run-questions.ts";
 export type { DryRun } from "./ec2-dry-run.ts";
 export type { NetworkAcl, NetworkInterface, Subnet } from "./ec2-network.ts";

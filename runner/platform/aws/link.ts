@@ -143,7 +143,25 @@ async function fromChain(
     : (await import("@aws-sdk/credential-provider-node")).defaultProvider(settings);
   // Clients pass the region when they ask for credentials; other callers don't, and a login can't be renewed without
   // it.
-  return (asked) => provider({ callerClientConfig: { region: async () => aws.region }, ...asked });
+  return oneLogin((asked) => provider({ callerClientConfig: { region: async () => aws.region }, ...asked }));
+}
+
+/**
+ * Gives all clients the same credentials, so that the account which STS confirms is the one that every call goes to.
+ * Otherwise a client that is first needed for an undo would read a profile that has been rewritten since.
+ */
+function oneLogin(provider: Provider): Provider {
+  let held: Credentials | undefined;
+  return async (asked) => {
+    // Each client has a cache of its own, and only asks again when the credentials are about to expire.
+    if (held && held.expiration === undefined) return held;
+    const renewed = await provider(asked);
+    if (held?.accountId && renewed.accountId && renewed.accountId !== held.accountId)
+      throw new ExpectedError(
+        `AWS credentials: the login now belongs to AWS account ${renewed.accountId} instead of ${held.accountId}; log in to that one again`,
+      );
+    return (held = renewed);
+  };
 }
 
 function refused(why: string): Provider {

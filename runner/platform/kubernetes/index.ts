@@ -84,6 +84,7 @@ export type {
 // Loaded on first use: most commands need none of it.
 export const readKubeconfig: typeof kubeconfig.readKubeconfig = async (...args) =>
   (await import("./kubeconfig.ts")).readKubeconfig(...args);
+export type KubeconfigEntry = kubeconfig.Entry;
 export const filesOf = async (paths: string) => (await import("./kubeconfig.ts")).filesOf(paths);
 export const loginProgram: typeof plugin.loginProgram = async (...args) =>
   (await import("./plugin.ts")).loginProgram(...args);

@@ -29,6 +29,7 @@ import { lacking, withRecordedScripts } from "../../environment/index.ts";
 import { unless } from "../swap-file.ts";
 import { OutputTail, printable } from "./output-tail.ts";
 import { lastLines } from "./shell.ts";
+import type { ProgramAccess } from "../programs/index.ts";
 import type { Variables } from "../proxy.ts";
 
 interface OwnCommand {
@@ -37,6 +38,8 @@ interface OwnCommand {
   readonly timeoutMs: number;
   /** Added to its variables. */
   readonly secrets?: Readonly<Record<string, string>> | undefined;
+  /** For the undo of another run's fault. */
+  readonly access?: ProgramAccess;
 }
 
 /** An exit code, the signal that killed it, or why firedrill stopped it. */
@@ -142,7 +145,9 @@ export function connectCommands({
   clock,
   mask,
   snapshot,
+  programs,
 }: {
+  readonly programs: () => Promise<ProgramAccess>;
   /** Its scripts are the ones that run, whatever has become of the originals. */
   readonly snapshot?: ConfigSnapshot | undefined;
   readonly mask?: Mask;
@@ -167,11 +172,21 @@ export function connectCommands({
     return (text: string): string => guessed.text(mask?.text(text) ?? text);
   };
 
-  const execute = (command: OwnCommand, options: ExecuteOptions): Promise<Exit> =>
-    withRecordedScripts(command, { snapshot, variables }, (words) => spawnGuarded({ ...command, words }, options));
+  async function execute(command: OwnCommand, options: ExecuteOptions): Promise<Exit> {
+    const login = await (command.access ?? (await programs())).login();
+    try {
+      return await withRecordedScripts(command, { snapshot, variables }, (words) =>
+        spawnGuarded({ ...command, words }, login.variables, options),
+      );
+    } finally {
+      // A fault may leave a program running, which needs its login until the run ends.
+      if (!options.mark) login.release();
+    }
+  }
 
   async function spawnGuarded(
     { words, folder: where, timeoutMs, secrets = {} }: OwnCommand,
+    inherited: Variables,
     { signal, mark, killsLeftovers, listen }: ExecuteOptions,
   ): Promise<Exit> {
     if (signal?.aborted) return "cancelled";
@@ -180,7 +195,7 @@ export function connectCommands({
     // In its own process group: Ctrl-C is for firedrill, which stops the command its own way.
     const child = spawn("/bin/sh", ["-c", guard, "firedrill", ...words], {
       cwd: where,
-      env: { ...variables, ...Object.fromEntries(given) },
+      env: { ...inherited, ...Object.fromEntries(given) },
       detached: true,
       stdio: ["pipe", "pipe", "pipe"],
     });

@@ -12,6 +12,7 @@ import {
 } from "../../../runner/environment/index.ts";
 import { readKubeconfig } from "../../../runner/platform/kubernetes/kubeconfig.ts";
 import { connectCommands } from "../../../runner/platform/machines/commands.ts";
+import { noDestination } from "../faults/custom/fake-commands.ts";
 import { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { put, tempFolder, textAt } from "../../scratch.ts";
 
@@ -31,7 +32,7 @@ describe("the files in an environment's snapshot", () => {
   async function recorded(...words: string[]) {
     const snapshot = await snapshotWith({ commands: { one: { run: words } } });
     const command = { words, folder, timeoutMs: 60_000 };
-    const client = connectCommands({ variables, clock: realClock, snapshot });
+    const client = connectCommands({ variables, clock: realClock, snapshot, programs: async () => noDestination });
     return { run: async () => (await client.run(command)).said, displaced: () => displacedScript(command, snapshot) };
   }
 

@@ -24,7 +24,16 @@ import {
   type Selection,
 } from "../../../kinds/index.ts";
 import { NeedsHuman, ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
-import { checkEach, commandObjections, isSameCommand, runCommand, runUndo, textOf } from "../running/commands.ts";
+import {
+  checkEach,
+  commandObjections,
+  isSameCommand,
+  runCommand,
+  destinationShape,
+  withDestination,
+  runUndo,
+  textOf,
+} from "../running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { uncheckedCommand } from "./unchecked.ts";
 
@@ -101,7 +110,7 @@ export default defineFault({
     const { fault, lastsMs, run } = context;
     const { marks: _marks, ...state } = context.state;
     const command = commandNamed({ kind: "fault", id: fault }, state.command, context.world.environment);
-    const tags = ownershipTagsFor(fault, lastsMs, state, context);
+    const tags = ownershipTagsFor(fault, lastsMs, await withDestination(state, context), context);
     await context.save({ ...state, marks: Object.fromEntries(heldBy(state, command).map((one) => [one, tags])) });
     context.allMarked?.();
     const mark = { key: changeKey(run.id, fault), tags };
@@ -176,7 +185,7 @@ export default defineFault({
   afterUndo: async ({ world, run, fault }) => (await world.commands()).unmark(changeKey(run.id, fault)),
 
   isUntagged: true,
-  fromTags: (resources) => readLeft(resources, "command", left)[0]!.left,
+  fromTags: (resources) => readLeft(resources, "command", left.extend(destinationShape))[0]!.left,
 
   byHand(state, { environment }) {
     const { folder, undo } = commandIfUnchanged(state, environment) ?? {};

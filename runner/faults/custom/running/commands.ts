@@ -1,6 +1,7 @@
 // Running the commands of the environment file, for the faults that do.
 import { basename } from "node:path";
 import { quoted } from "../../../../scenarios/shell.ts";
+import { advice } from "../../../core/index.ts";
 import {
   isScriptName,
   takesTargets,
@@ -9,7 +10,8 @@ import {
   type CommandSettings,
 } from "../../../environment/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
-import type { CommandsClient, World } from "../../../platform/index.ts";
+import { destinationSchema, type CommandsClient, type World } from "../../../platform/index.ts";
+import { NeedsHuman } from "../../../undoing/index.ts";
 
 /** What `$names` and `$ids` expand to. */
 export type Given = readonly { readonly name: string; readonly id: string }[];
@@ -41,6 +43,13 @@ function asOwn(
   targets: Given,
 ) {
   return { words: withTargets(words, targets), folder, timeoutMs, secrets };
+}
+
+/** A sweep has no journal, so a command's marker also says where the command went. */
+export const destinationShape = { programDestination: destinationSchema.optional() };
+
+export async function withDestination(marker: object, { world }: Pick<FaultContext, "world">): Promise<object> {
+  return { ...marker, programDestination: (await world.programs()).destination };
 }
 
 /** Why it must not be run. */
@@ -94,6 +103,16 @@ export async function runUndo(
   { world, note, signal }: FaultContext,
 ): Promise<void> {
   const client = await world.commands();
+  const withheld = await (await world.programs()).withheld();
+  // A check that fails for lack of a login often exits with 1, which would pass for proof of the undo.
+  if (
+    withheld.length > 0 &&
+    command.inForce &&
+    !(await checkEach(client, command, given, signal)).some(({ active }) => active)
+  )
+    throw new NeedsHuman(
+      `the undo of ${name} was not run, because ${withheld.join("; ")}. Without that login, its inForce check doesn't see the fault. Restore the login, then run ${advice("recover")}`,
+    );
   const heard = (line: string): void => note(`undo of ${name}: ${line}`);
   const { exitCode, said } = await client.run(asOwn(command, command.undo!, given), { signal, heard });
   if (exitCode !== 0)

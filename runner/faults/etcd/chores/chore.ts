@@ -14,7 +14,14 @@ import {
   type SavesState,
 } from "../../../kinds/index.ts";
 import { NeedsHuman, ownershipTagsFor, readLeft, tagsRecord } from "../../../undoing/index.ts";
-import { commandObjections, runCommand, textOf, type Given } from "../../custom/running/commands.ts";
+import {
+  commandObjections,
+  runCommand,
+  destinationShape,
+  withDestination,
+  textOf,
+  type Given,
+} from "../../custom/running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { etcdctl } from "../../../platform/index.ts";
 import { hasHealthyVoters, readCluster, type ClusterState, type MemberState } from "./cluster-state.ts";
@@ -95,7 +102,7 @@ export async function beginChore<State extends ChoreRecord>(
 ): Promise<(name: string, given?: Given) => Promise<void>> {
   const { world, run, fault, lastsMs } = context;
   const marker = Object.fromEntries(Object.entries(state).filter(([key]) => key in left.shape));
-  const tags = ownershipTagsFor(fault, lastsMs, marker, context);
+  const tags = ownershipTagsFor(fault, lastsMs, await withDestination(marker, context), context);
   await context.save({ ...state, marks: { "the membership of etcd": tags } });
   context.allMarked?.();
   (await world.etcd()).followMembers?.(state.memberIds);
@@ -193,7 +200,7 @@ export function chore(finish: (record: ChoreRecord, context: ChoreUndoContext) =
       const cluster = await readCluster(world);
       return hasHealthyVoters(cluster, voters) ? [] : targets.map(({ id }) => ({ id, says: cluster.says }));
     },
-    fromTags: (resources) => readLeft(resources, "command", left)[0]!.left,
+    fromTags: (resources) => readLeft(resources, "command", left.extend(destinationShape))[0]!.left,
     byHand: (_record, { environment }) => [etcdctl(environment, "member", "list")],
   } satisfies Partial<FaultDefinition<z.ZodObject, ChoreRecord, ChoreRecord>>;
 }

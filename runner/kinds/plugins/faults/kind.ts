@@ -53,7 +53,10 @@ export function pluginFault(
   function running(world: World, fault: string): Running {
     const faults = all.get(world) ?? all.set(world, new Map()).get(world)!;
     if (!faults.has(fault))
-      faults.set(fault, { remote: new RemoteFault(plugin, description, new Secrets(world)), seen: new Set() });
+      faults.set(fault, {
+        remote: new RemoteFault(plugin, description, new Secrets(world), world.programs),
+        seen: new Set(),
+      });
     return faults.get(fault)!;
   }
   const kind = defineRemoteFault(description, (world, fault) => running(world, fault).remote);
@@ -78,10 +81,11 @@ export function pluginFault(
         injector,
         secrets: remote.secrets.values,
       };
+      const { destination: programDestination } = await world.programs();
       const amend = async (record: UndoRecord): Promise<void> => {
         context.signal.throwIfAborted();
         // First, as the journal refers to its secrets.
-        own.marker = { ...about, record };
+        own.marker = { ...about, record: { ...record, programDestination } };
         writeMarker(markerPath(record, context), own.marker);
         await context.amend(record);
       };

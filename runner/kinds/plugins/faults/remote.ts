@@ -8,6 +8,7 @@ import {
   withDeadline,
 } from "../../../core/index.ts";
 import { eachValue } from "../../../environment/index.ts";
+import type { World } from "../../../platform/index.ts";
 import type { FaultTarget, InjectContext, OwnTarget, PrepareContext } from "../../plugin.ts";
 import { startPlugin, type PluginSession } from "../plugin-process.ts";
 import type { FaultDescription, FaultMethod, FaultReply, PluginFile } from "../protocol.ts";
@@ -48,11 +49,13 @@ export class RemoteFault {
     undo: new Map(),
   };
   readonly #ending = new Set<Promise<unknown>>();
+  readonly #programs: World["programs"] | undefined;
   #undos = 0;
   #reads = 0;
   #idle: AbortSignal | undefined;
 
-  constructor(plugin: PluginFile, description: FaultDescription, secrets: Secrets) {
+  constructor(plugin: PluginFile, description: FaultDescription, secrets: Secrets, programs?: World["programs"]) {
+    this.#programs = programs;
     this.plugin = plugin;
     this.description = description;
     this.secrets = secrets;
@@ -65,18 +68,21 @@ export class RemoteFault {
     const known = processes.get(slot);
     if (known) return known;
     const forget = (): void => void (processes.get(slot) === started && processes.delete(slot));
-    const started = startPlugin(this.plugin, {
-      clock: realClock,
-      name: this.description.name,
-      isFault: true,
-      note: (text) => this.note?.(this.secrets.text(text)),
-      timeoutMs: 0,
-      settings: {},
-      dnsServer: undefined,
-      isPrivate: false,
-      // A second injector would not be in the marker.
-      onFailure: job === "inject" ? () => {} : forget,
-    });
+    const launch = async () =>
+      startPlugin(this.plugin, {
+        access: await this.#programs?.(),
+        clock: realClock,
+        name: this.description.name,
+        isFault: true,
+        note: (text) => this.note?.(this.secrets.text(text)),
+        timeoutMs: 0,
+        settings: {},
+        dnsServer: undefined,
+        isPrivate: false,
+        // A second injector would not be in the marker.
+        onFailure: job === "inject" ? () => {} : forget,
+      });
+    const started = launch();
     processes.set(slot, started);
     started.catch(forget);
     return started;

@@ -108,7 +108,7 @@ async function chooseCode(name: string, digest: string, record: UndoRecord, cont
   if (marker) await endInjector(marker, context);
   else if (record["begun"] === undefined) return async () => notBegun;
   const secrets = new Secrets(world, marker?.secrets);
-  const original = marker && new RemoteFault(marker.code, marker.description, secrets);
+  const original = marker && new RemoteFault(marker.code, marker.description, secrets, world.programs);
   // An undo that has failed may have a bug, which somebody has fixed since.
   const { found, problems = [] } = !marker || marker.wasUndoTried ? await findListed(name, context) : {};
   if (!found) {
@@ -117,7 +117,7 @@ async function chooseCode(name: string, digest: string, record: UndoRecord, cont
       "recover on the machine that ran the drill, or give --env an environment file that has it under plugins";
     return () => Promise.reject(new ExpectedError([`plugin ${name} is not available`, ...problems, where].join("; ")));
   }
-  const remote = new RemoteFault(found.code, found.description, secrets);
+  const remote = new RemoteFault(found.code, found.description, secrets, world.programs);
   const isSame = found.code.digest === digest;
   let said: string | undefined;
   return async (now) => {

@@ -12,7 +12,7 @@ import { copyOf } from "../../copy-of.ts";
 import { nothingWritten, sampleEnvironment, zones } from "../../sample-platform.ts";
 import { FakeAccount, type FakeAcl, type FakeGroup, type FakeInstance, type Tags } from "./fake-account.ts";
 import type { FakeChores } from "../etcd/fake-chores.ts";
-import { sampleCommands } from "../custom/fake-commands.ts";
+import { noDestination, sampleCommands } from "../custom/fake-commands.ts";
 import { awsError, found } from "../fake-errors.ts";
 import { clientOf } from "../kubernetes/fake-kubernetes-client.ts";
 import { eksCluster, nodes, zoneIds } from "./fake-shifts.ts";
@@ -63,6 +63,7 @@ export class FakeAws extends FakeAccount {
       kubernetes: async () => kubernetes,
       machines: async () => machines,
       commands: async () => commands,
+      programs: async () => noDestination,
       events: async () => events,
       mask: createMask(),
       variables: {},

@@ -1,4 +1,14 @@
 import type { CommandMark, CommandsClient } from "../../../../runner/platform/machines/commands.ts";
+import type { ProgramAccess } from "../../../../runner/platform/programs/index.ts";
+
+/** For programs that use neither a cluster nor an AWS account. */
+export const noDestination: ProgramAccess = {
+  destination: {},
+  login: async () => ({ variables: process.env, refresh: async () => {}, release: () => {} }),
+  withheld: async () => [],
+  otherAccount: async () => [],
+  aimedAt: () => noDestination,
+};
 
 /** The commands of the sample environment file: a program that cuts power through each machine's management board. */
 export const sampleCommands = {

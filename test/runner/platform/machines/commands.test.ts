@@ -4,6 +4,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { realClock } from "../../../../runner/core/clock.ts";
 import { connectCommands } from "../../../../runner/platform/machines/commands.ts";
+import { noDestination } from "../../faults/custom/fake-commands.ts";
 import { scratchFolder } from "../../scratch.ts";
 import { eventually } from "../../../eventually.ts";
 
@@ -12,6 +13,7 @@ describe("a local command", () => {
   const client = () =>
     connectCommands({
       clock: realClock,
+      programs: async () => noDestination,
       variables: { PATH: process.env["PATH"], FIREDRILL_RUNTIME_DIR: join(folder, "runtime") },
     });
   const sh = (script: string, ...args: string[]) => ({
