@@ -14,7 +14,7 @@ import {
 } from "../../runner/core/index.ts";
 import { approvalRule, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
-import { drillFingerprint, seedOf } from "../../runner/planning/index.ts";
+import { drillFingerprint, lackOfSigners, seedOf } from "../../runner/planning/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { askForName } from "../terminal/confirm.ts";
 import { chooseDrill } from "../drills/drill.ts";
@@ -150,6 +150,7 @@ export async function ofOtherSigners(
 
 function requireUseful(environment: Environment, { key }: ApproveOptions, isOfDrill: boolean): void {
   const rule = approvalRule(environment);
+  if (rule?.lacksSigners) throw new Refused([lackOfSigners(environment)]);
   if (rule?.signers !== undefined && key === undefined)
     throw new ExpectedError(
       `environment ${environment.name} requires a signature; add --key with an SSH key of yours that ${rule.signers} allows`,

@@ -149,7 +149,7 @@ const hostSchema = z
       .min(1)
       .optional()
       .describe(
-        "The only requests that may use this login, such as `GET /health`. `*` matches within a segment, and `/**` at the end everything below; by default any",
+        "The only requests that may use this login, such as `GET /health`. `*` matches within a segment, and `/**` at the end everything below. `* /**` also allows probes that don't list their requests, such as `tcp` with `send`. By default, drills can't use the login",
       )
       .register(keys, { is: "plain" }),
     quoteResponses: z

@@ -84,17 +84,17 @@ export const approvalSchema = z.union(
       .strictObject({
         signers: optionalText
           .describe(
-            "Who may approve: an allowed signers file, in the format of git and `ssh-keygen`. If set, approvals must be signed",
+            "Who may approve: an allowed signers file, in the format of git and `ssh-keygen`. Required, unless `signatures` is 0",
           )
           .register(keys, { is: "path", literal: true }),
         signatures: z
           .number()
           .int()
-          .min(1)
+          .min(0)
           .max(2)
           .optional()
           .describe(
-            "How many different people in `signers` must sign. With 2, whoever runs the drill may be one of them. Default: 2 in a protected environment, otherwise 1",
+            "How many different people in `signers` must sign. With 2, whoever runs the drill may be one of them. With 0, approvals are unsigned, and anybody who can write one can forge it. Default: 2 in a protected environment, otherwise 1",
           )
           .register(keys, { is: "plain" }),
         validHours: z
@@ -117,9 +117,13 @@ export const approvalSchema = z.union(
           .describe("Where approvals are stored; by default next to the runs")
           .register(keys, { is: "path", literal: true }),
       })
-      .refine(({ signers, signatures }) => signatures === undefined || signers !== undefined, {
+      .refine(({ signers, signatures }) => !signatures || signers !== undefined, {
         path: ["signatures"],
         error: "needs requireApproval.signers, the file that lists who may sign",
+      })
+      .refine(({ signers, signatures }) => signatures !== 0 || signers === undefined, {
+        path: ["signatures"],
+        error: "0 accepts unsigned approvals: remove it, or remove requireApproval.signers",
       }),
   ],
   { error: "give true, or a map with signers, signatures, validHours, drillDays and folder, all of them optional" },
@@ -128,6 +132,8 @@ export const approvalSchema = z.union(
 interface ApprovalRule {
   /** The file of allowed signers; undefined: no signature is required. */
   readonly signers: string | undefined;
+  /** The file names no signers, and doesn't accept unsigned approvals either, so none counts. */
+  readonly lacksSigners: boolean;
   /**
    * Whether two different signers are needed. Who starts a run is only a claim, so one signature doesn't prove that two
    * people were involved.
@@ -158,6 +164,7 @@ export function approvalRule({
   } = requireApproval === true ? { validHours: usualHours } : requireApproval;
   return {
     signers,
+    lacksSigners: signers === undefined && signatures !== 0,
     needsTwo: signers !== undefined && signatures === 2,
     folder,
     validMs: validHours * hourMs,

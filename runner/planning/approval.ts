@@ -1,6 +1,6 @@
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import { approvalsGivenBy } from "../../scenarios/given-by.ts";
-import { actsOf, type Scenario } from "../../scenarios/schema.ts";
+import { actsOf, writtenIn, type Scenario } from "../../scenarios/schema.ts";
 import { pathText } from "../../scenarios/yaml-tree.ts";
 import { advice, hashOf, masked, workOfCommand, type Plan, type PlannedFault } from "../core/index.ts";
 import {
@@ -42,6 +42,7 @@ const clocksDifferMs = 5 * 60_000;
 export function whyNotApproved(input: ToApprove): string[] {
   const { environment, approval } = input;
   const rule = approvalRule(environment);
+  if (rule?.lacksSigners) return [lackOfSigners(environment)];
   if (approval === "later" || (!rule && !approval)) return [];
   if (!approval)
     return [
@@ -59,9 +60,18 @@ export function whyNotApproved(input: ToApprove): string[] {
       ];
 }
 
+/** The refusal for an environment whose approvals anybody could forge, with the lines to add. */
+export function lackOfSigners({ name, limits, requireApproval }: Environment): string {
+  const line = (setting: string): string =>
+    requireApproval === true ? `"requireApproval: { ${setting} }"` : `"${setting}"`;
+  const file = writtenIn(limits) ?? "its file";
+  return `environment ${name} requires an approval, but names no signers, so anybody could forge one; list the approvers' public keys in an allowed signers file, and ${requireApproval === true ? "write in" : "add under requireApproval in"} ${file} ${line("signers: approvers")}, or accept unsigned approvals with ${line("signatures: 0")}`;
+}
+
 /** What the user of the running command can do about a missing approval. */
 export function howToGetApproved({ faults }: Scenario, environment: Environment, planHash: string | undefined): string {
-  const key = approvalRule(environment)?.signers === undefined ? "" : " --key <your SSH key>";
+  const rule = approvalRule(environment);
+  const key = rule?.signers === undefined && !rule?.lacksSigners ? "" : " --key <your SSH key>";
   switch (approvalsGivenBy()) {
     case "option":
       return `a second person has to approve it: ${advice("approve", planHash ?? "<hash>")}${key}; then add --plan and --approval`;

@@ -1,5 +1,12 @@
 /** What a drill would hit, and whether it may: plan, guard, permissions, limits and hours. Touches nothing. */
-export { drillFingerprint, isSameSigner, seedOf, whyNotApproved, type GivenApproval } from "./approval.ts";
+export {
+  drillFingerprint,
+  isSameSigner,
+  lackOfSigners,
+  seedOf,
+  whyNotApproved,
+  type GivenApproval,
+} from "./approval.ts";
 export { mostDown, workloadSums } from "./blast-radius.ts";
 export {
   longestDrillMs,

@@ -4,7 +4,7 @@ import { pathText } from "../../scenarios/yaml-tree.ts";
 import { Refused, type Plan } from "../core/index.ts";
 import { approvalRule, hasLogin, originOf, type Environment, type HostCredentials } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
-import { isAllowed, overrideIn, type Destination, type World } from "../platform/index.ts";
+import { anyRequest, isAllowed, overrideIn, type Destination, type World } from "../platform/index.ts";
 import { demandsOf, partsOf } from "./traffic.ts";
 
 type Senders = Pick<Scenario, "probes" | "load">;
@@ -81,7 +81,16 @@ export function loginsInWords(scenario: Senders, kinds: Kinds, environment: Envi
   ];
 }
 
-/** The requests that their hosts' `allow` leaves out, and the probes that don't say which they send. */
+/** The narrowest rule under `allow` for a request, whatever its placeholders stand for. */
+function ruleFor(request: Parameters<typeof isAllowed>[0]): string {
+  const rule = `${request.method} ${request.path.replace(/\?.*/s, "").replaceAll(/(?:\{\{.*?\}\}|\*)+/g, "*")}`;
+  return isAllowed(request, [rule]) ? rule : anyRequest;
+}
+
+/**
+ * The requests that their hosts' `allow` leaves out, and the probes that don't say which they send. A login without
+ * `allow` is for none.
+ */
 export function allowRefusals(
   scenario: Senders & Partial<Pick<Scenario, "faults">>,
   kinds: Kinds,
@@ -91,26 +100,38 @@ export function allowRefusals(
   const ofFaults = (scenario.faults ?? []).flatMap((spec): [string, Destination][] =>
     "url" in spec ? [[`fault ${spec.id}`, { url: String(spec.url) }]] : [],
   );
-  const refusals = Object.entries(credentials).flatMap(([name, { allow }]) => {
-    if (!allow) return [];
+  const file = writtenIn(limits) ?? `environment ${environment.name}`;
+  const refusals = Object.entries(credentials).flatMap(([name, settings]) => {
+    const { allow } = settings;
+    if (!hasLogin(settings) || allow?.includes(anyRequest)) return [];
     const origin = originOf(name)!;
-    const file = writtenIn(limits) ?? `environment ${environment.name}`;
-    const limit = `${pathText(["credentials", name, "allow"])} in ${file} is ${allow.join(", ")}`;
-    const unlisted = Object.entries(scenario.probes).flatMap(([probe, spec]) =>
+    const undeclared = Object.entries(scenario.probes).flatMap(([probe, spec]) =>
       sendsTo(origin, { probes: { spec } }, kinds) && !kinds.probes[spec.kind]?.requests?.(spec)
-        ? `probe ${probe} could send anything with the login for ${origin}, but ${limit}; use an http or grpc probe, or a plugin that lists its requests`
+        ? `probe ${probe}`
         : [],
     );
-    const excluded = [...requestsOf(scenario, kinds), ...ofFaults].flatMap(
-      ([who, { url, method = "GET", headers }]) => {
-        const request = { method, path: pathAndQuery(url), headers };
-        if (new URL(url).origin !== origin || isAllowed(request, allow)) return [];
-        const override = overrideIn(request);
-        return override === undefined
-          ? `${who} would send ${method} ${request.path} with the login for ${origin}, but ${limit}; change the request, or add it to that list`
-          : `${who} has the ${override}, which may stand for another request, but ${limit}; remove the ${override}`;
-      },
+    const requests = [...requestsOf(scenario, kinds), ...ofFaults].flatMap(([who, { url, method = "GET", headers }]) =>
+      new URL(url).origin === origin ? { who, method, path: pathAndQuery(url), headers } : [],
     );
+    if (!allow) {
+      const users = new Set([...undeclared, ...requests.map(({ who }) => who)]);
+      const rules = new Set(undeclared.length > 0 ? [anyRequest] : requests.map(ruleFor));
+      return users.size === 0
+        ? []
+        : `${[...users].join(", ")} would use the login for ${origin}, but ${file} doesn't say which requests may; to allow ${rules.has(anyRequest) ? "any" : "these"}, add under ${pathText(["credentials", name])}: allow: [${[...rules].map((rule) => JSON.stringify(rule)).join(", ")}]`;
+    }
+    const limit = `${pathText(["credentials", name, "allow"])} in ${file} is ${allow.join(", ")}`;
+    const unlisted = undeclared.map(
+      (who) =>
+        `${who} could send anything with the login for ${origin}, but ${limit}; use an http or grpc probe, or a plugin that lists its requests, or add "${anyRequest}" to that list`,
+    );
+    const excluded = requests.flatMap(({ who, ...request }) => {
+      if (isAllowed(request, allow)) return [];
+      const override = overrideIn(request);
+      return override === undefined
+        ? `${who} would send ${request.method} ${request.path} with the login for ${origin}, but ${limit}; change the request, or add it to that list`
+        : `${who} has the ${override}, which may stand for another request, but ${limit}; remove the ${override}`;
+    });
     return [...unlisted, ...excluded];
   });
   return [...new Set(refusals)];

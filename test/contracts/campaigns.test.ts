@@ -272,7 +272,7 @@ for (const [name, kind] of Object.entries(campaignKinds)) {
 
     for (const runs of [0, 1])
       it(`starts no run without its approval, ${runs === 0 ? "from the start" : "once that has expired"}`, async () => {
-        platform.environment = sampleEnvironment({ requireApproval: { drillDays: 30 } });
+        platform.environment = sampleEnvironment({ requireApproval: { signatures: 0, drillDays: 30 } });
         platform.isApproved = runs > 0;
         platform.first = () => void (platform.isApproved = false);
         // To a survey, cells that were not reached are inconclusive.

@@ -4,7 +4,7 @@ import { startSmallService } from "./small-service.ts";
 
 describe("a refusal advises only options that the command has", function () {
   this.timeout("3m");
-  const approval = { requireApproval: { drillDays: 1 } };
+  const approval = { requireApproval: { signatures: 0, drillDays: 1 } };
   const commands: Record<string, (url: string) => string[]> = {
     during: (url) => ["--probe", `http ${url}`, "--", "true"],
     margin: () => ["drill.json", "--vary", "faults.away.for=1s..2s", "--yes"],

@@ -32,7 +32,9 @@ describe("jobs that nobody attends", function () {
     });
 
   it("asks for a missing approval with the repository's paths, not the runner's", async () => {
-    const runner = await ciRunner({ environment: "requireApproval: { drillDays: 30, folder: approvals }" });
+    const runner = await ciRunner({
+      environment: "requireApproval: { signatures: 0, drillDays: 30, folder: approvals }",
+    });
     const { script, variables } = configured(templates["the GitHub Action"]!());
     const { stderr } = expectEnded(3, [], await runner.step(script, variables).ended);
     assert.match(stderr, /firedrill approve drill\.yaml --env env\.yaml; .*here: approvals\/cache-paused-/);

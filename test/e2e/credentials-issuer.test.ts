@@ -55,7 +55,7 @@ async function startIssuer() {
   function firedrill(command: string, client: object, given = password) {
     const params = { grant_type: "password", username: "drills", password: "${env:DRILLS_PASSWORD}" };
     const oauth2 = { tokenUrl: `${server.url}/token`, ...client, params };
-    service.environment({ credentials: { [server.url]: { oauth2 } } });
+    service.environment({ credentials: { [server.url]: { oauth2, allow: ["* /**"] } } });
     return service.start([command, "drill.json", "--env", "env.json"], { DRILLS_PASSWORD: given }).ended;
   }
   return { firedrill, seen, service };

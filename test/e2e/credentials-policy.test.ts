@@ -18,7 +18,7 @@ async function startBank(login: object = {}, sections: object = {}) {
   });
   afterTest(() => (service.close(), bank.close()));
   service.environment({
-    credentials: { [bank.url]: { token: "a-long-token", ...login } },
+    credentials: { [bank.url]: { token: "a-long-token", allow: ["* /**"], ...login } },
     prometheus: { url: bank.url },
     ...sections,
   });
@@ -48,7 +48,7 @@ describe("the environment's rules for a login", function () {
     const { service, bank, page, firedrill } = await startBank();
     mkdirSync(join(service.folder, "store"));
     service.environment({
-      credentials: { [bank.url]: { token: "a-long-token" } },
+      credentials: { [bank.url]: { token: "a-long-token", allow: ["* /**"] } },
       store: join(service.folder, "store"),
       notify: { webhooks: { team: { url: `${service.url}hook`, secret: "a-long-hook-secret" } } },
       machines: [{ name: "m1" }],
@@ -116,7 +116,7 @@ describe("the environment's rules for a login", function () {
     const { service, bank, page, firedrill } = await startBank(
       {},
       {
-        requireApproval: true,
+        requireApproval: { signatures: 0 },
         protected: true,
         timeZone: "UTC",
         blackouts: [{ from: day(-1), to: day(1), why: "freeze" }],

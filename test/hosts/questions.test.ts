@@ -90,9 +90,9 @@ function environmentOf({ folder, environment }: Database): object {
     prometheus: { url: `http://${addresses.app}:9090` },
     traffic: { ...(environment["traffic"] as object), ca, maxRequests: 1_000_000 },
     credentials: {
-      [etcdEndpoints[0]!]: { tls: etcdTls() },
-      [gateways.clientCertificate]: { tls: { ca, cert, key } },
-      [gateways.token]: { tokenCommand: ["date", "--date=10 seconds", "+%s"], tokenLifetime: "8s" },
+      [etcdEndpoints[0]!]: { tls: etcdTls(), allow: ["* /**"] },
+      [gateways.clientCertificate]: { tls: { ca, cert, key }, allow: ["* /**"] },
+      [gateways.token]: { tokenCommand: ["date", "--date=10 seconds", "+%s"], tokenLifetime: "8s", allow: ["* /**"] },
     },
     roleLookups: {
       ...(environment["roleLookups"] as object),

@@ -60,7 +60,7 @@ describe("observers in pods, in the lab", () => {
       { namespace: "default" },
       {
         traffic: { hosts: [new URL(server).hostname], maxRate: "10/s", maxRequests: 100_000 },
-        credentials: { [server]: { tokenCommand, tokenLifetime: "10s", tls: { ca } } },
+        credentials: { [server]: { tokenCommand, tokenLifetime: "10s", tls: { ca }, allow: ["GET /api"] } },
       },
     );
     const file = cluster.write({

@@ -138,7 +138,7 @@ describe("a plan that was approved, in the lab", () => {
     put(runs.drills(), "gameday.yaml", `name: d\ntitle: A day\ncountdown: 0s\n${more}`);
 
   it("is approved on a game day between the plan and the go", async () => {
-    const env = await strict("{ folder: approvals }");
+    const env = await strict("{ signatures: 0, folder: approvals }");
     const terminal = onTerminal(
       "gameday",
       "run",
@@ -174,13 +174,13 @@ describe("a plan that was approved, in the lab", () => {
         ["gameday", "run", file, "--yes"],
         ["gameday", "schedule", file, "--once", "--state", state],
       ].map((words) => [...words, "--env", env, "--out", runs.path]);
-    for (const words of unattended(await strict("true"))) {
+    for (const words of unattended(await strict("{ signatures: 0 }"))) {
       assert.match(
         (await expectExit(3, ...words)).stderr,
         /^refused: environment \S+ accepts approvals of plans only, .* requireApproval\.drillDays to accept /m,
       );
     }
-    const env = await strict("{ drillDays: 30, folder: approvals }");
+    const env = await strict("{ signatures: 0, drillDays: 30, folder: approvals }");
     let told = "";
     for (const words of unattended(env)) {
       const { stdout, stderr } = await expectExit(3, ...words);

@@ -20,9 +20,15 @@ const readings: readonly ((path: string) => string[])[] = [
       .map((segment) => segment.replace(/;.*/s, "")),
 ];
 
-/** @param allow such as `GET /orders/*`; undefined allows everything */
+/** Under `allow`: whatever a drill sends, even if it doesn't say what that is. */
+export const anyRequest = "* /**";
+
+/**
+ * @param allow such as `GET /orders/*`. Without it, only the environment's own requests are sent, such as its health
+ *   checks, since the guard refuses those of drills.
+ */
 export function isAllowed(request: SignableRequest, allow: readonly string[] | undefined): boolean {
-  if (!allow) return true;
+  if (!allow || allow.includes(anyRequest)) return true;
   const [path = ""] = request.path.split("?");
   if (overrideIn(request) !== undefined) return false;
   if (readings.some((read) => read(path).some((segment) => dotSegment.test(segment)))) return false;

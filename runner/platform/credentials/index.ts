@@ -1,4 +1,4 @@
-export { isAllowed, overrideIn } from "./allow.ts";
+export { anyRequest, isAllowed, overrideIn } from "./allow.ts";
 export {
   LoginFailed,
   type Credentials,

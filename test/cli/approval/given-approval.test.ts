@@ -41,6 +41,7 @@ describe("an approval @linux", () => {
     const text = approvalText({ ...words, ...said });
     return text + (await signWithSsh(text, key.file, options));
   };
+  const unsigned = { signatures: 0 };
   const forApprovals = { namespace: "firedrill-approval" };
   const given = (text: string, environment: Environment) =>
     givenApproval({ plan, approval: write(text), out: folder }, environment, scenario);
@@ -53,11 +54,22 @@ describe("an approval @linux", () => {
     refusalsIn(sampleEnvironment({ requireApproval }), text, hours);
 
   it("is accepted from another person, and verified when an allowed key signed it", async () => {
-    assert.equal(await refusals(approvalText(words), true), "");
+    assert.equal(await refusals(approvalText(words), unsigned), "");
     assert.equal(await refusals(await signed(), { signers }), "");
     const approval = await given(await signed(), sampleEnvironment({ requireApproval: { signers } }));
     assert.deepEqual([approval?.by, approval?.verified, approval?.at], ["second@example.com", true, at]);
     assert.match(approval?.key ?? "", /^SHA256:/);
+  });
+
+  it("doesn't count where no signers are named, even if it is signed, and the refusal has the line to add", async () => {
+    assert.match(
+      await refusals(approvalText(words), true),
+      /forge one; .* "requireApproval: \{ signers: approvers \}"/,
+    );
+    assert.match(
+      await refusals(await signed(), { validHours: 2 }),
+      /add under requireApproval .* "signers: approvers"/,
+    );
   });
 
   it("is accepted with Windows line endings, as email leaves them", async () => {
@@ -77,14 +89,14 @@ describe("an approval @linux", () => {
   describe("of the drill", () => {
     const ofDrill = (environment: Environment, changes = {}): string =>
       `drill ${drillFingerprint({ ...scenario, ...changes }, environment)}`;
-    const days = { drillDays: 30 };
+    const days = { ...unsigned, drillDays: 30 };
 
     it("covers every plan of the drill for as many days as the environment allows", async () => {
       const text = approvalText({ ...words, approves: ofDrill(sampleEnvironment()) });
       assert.equal(await refusals(text, days, 29 * 24), "");
       assert.match(await refusals(text, days, 31 * 24), /is only valid for 30 days/);
       assert.match(
-        await refusals(text, true),
+        await refusals(text, unsigned),
         /is for the whole drill, but environment staging only accepts approvals of plans \(requireApproval\.drillDays\)/,
       );
     });
@@ -145,24 +157,24 @@ describe("an approval @linux", () => {
     [
       "by the user who runs the drill",
       async () => approvalText({ ...words, by: userAtHost() }),
-      () => true,
+      () => unsigned,
       /^whoever runs a drill can't approve it, and .* has approved it/,
     ],
     [
       "of another plan",
       async () => approvalText({ ...words, approves: `plan ${otherPlan}` }),
-      () => true,
+      () => unsigned,
       /^the approval by second@ops-2 is for 7-\w+e0, but this is plan 7-\w+ef/,
     ],
-    ["that is older than a day", async () => approvalText(words), () => true, /is only valid for 24 h/, 24.1],
+    ["that is older than a day", async () => approvalText(words), () => unsigned, /is only valid for 24 h/, 24.1],
     [
       "that is older than the environment allows",
       async () => approvalText(words),
-      () => ({ validHours: 2 }),
+      () => ({ ...unsigned, validHours: 2 }),
       /is only valid for 2 h/,
       2.1,
     ],
-    ["dated in the future", async () => approvalText(words), () => true, /is in the future: the clock of one/, -1],
+    ["dated in the future", async () => approvalText(words), () => unsigned, /is in the future: the clock of one/, -1],
   ];
   for (const [what, text, rule, says, hours] of refused) {
     it(`is refused: one ${what}`, async () => assert.match(await refusals(await text(), rule(), hours), says));
@@ -283,7 +295,7 @@ describe("an approval @linux", () => {
   it("is recognized as the runner's own, whatever name a variable gives", async () => {
     const text = approvalText({ ...words, by: userAtHost() });
     setVariable(userMarker, "somebody-else");
-    assert.match(await refusals(text, true), /^whoever runs a drill can't approve it/);
+    assert.match(await refusals(text, unsigned), /^whoever runs a drill can't approve it/);
     assert.equal(whoRuns(sampleEnvironment(), process.env).user, userInfo().username);
   });
 

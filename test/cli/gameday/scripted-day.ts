@@ -164,7 +164,7 @@ export class ScriptedDay {
 
   #host(): CampaignHost {
     return fakeHost(this.clock, {
-      environments: new Map([[null, sampleEnvironment({ requireApproval: true })]]),
+      environments: new Map([[null, sampleEnvironment({ requireApproval: { signatures: 0 } })]]),
       plan: async ({ drill }) => {
         this.done.push(`look ${drill}`);
         const { code = 0, said = [], takesMs = 600_000 } = this.drills.get(drill)?.look ?? {};

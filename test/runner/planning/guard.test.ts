@@ -13,7 +13,7 @@ const expected = { quorumLoss: "expected" };
 const half = { groupPercent: "50%" };
 const approval = { by: "second@ops-2", at: "2026-12-01T09:00:00.000Z", hash: "1-0", verified: false };
 const anHourLater = { wallMs: Date.parse("2026-12-01T10:00:00Z"), takesMs: 0 };
-const needsApproval = { rules: { requireApproval: true }, planHash: "1-0" };
+const needsApproval = { rules: { requireApproval: { signatures: 0 } }, planHash: "1-0" };
 const groupOfOne = { ...samplePlatform(), groups: [group("peer-9", 1, [9])] };
 const withoutEtcd = { ...samplePlatform(), etcd: undefined };
 
@@ -70,7 +70,7 @@ describe("guard", () => {
     for (const [rules, says] of [
       [{ protected: true }, "--allow-protected"],
       [{ timeZone: "UTC", blackouts }, "blackout"],
-      [{ requireApproval: true }, "--approval"],
+      [{ requireApproval: { signatures: 0 } }, "--approval"],
     ] as const) {
       const given = { ...looking, environment: sampleEnvironment(rules) };
       assert.deepEqual(refusalsFor(given), []);
