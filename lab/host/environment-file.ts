@@ -59,7 +59,7 @@ export function environmentOf(status: Reached, lab: ProcessRef, before?: Written
     ...(status.sshConfig === null
       ? {}
       : { reach: { ssh: { config: status.sshConfig } }, ...(status.kubernetes?.specimen ? { walls: wallsPart } : {}) }),
-    allowLoss: ["etcd-history", "etcd-integrity"],
+    allowLoss: ["etcd-history", "etcd-integrity", "etcd-writes", "data/*", "job/*", "pod/*", "topic/*"],
     dns: { server: dnsAddress },
     ...(status.kubernetes ? { traffic: trafficPart, observers: { namespace: "default", node: paths.node } } : {}),
     ...(status.kubernetes?.events ? { events: eventsPart } : {}),

@@ -208,6 +208,7 @@ export {
   hasKind,
   parseNamespacedName,
   parseRef,
+  workloadDataLoss,
   parseWorkloadId,
   podOfStream,
   podStreamName,

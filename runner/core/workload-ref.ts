@@ -53,3 +53,8 @@ function splitAtSlash(text: string): [string, string] {
   const slash = text.indexOf("/");
   return [text.slice(0, Math.max(0, slash)), text.slice(slash + 1)];
 }
+
+/** The name under `allowLoss` for the data that a workload can reach: `data/shop/deployment/web`. */
+export function workloadDataLoss(namespace: string, ref: string): string {
+  return `data/${namespace}/${ref}`;
+}

@@ -1,4 +1,5 @@
 /** The consent to permanent damage: `allowLoss` in the environment file. */
+import { stringify } from "yaml";
 import { z } from "zod";
 import { writtenIn } from "../../scenarios/schema.ts";
 import { matchesPattern, type Damage } from "../core/index.ts";
@@ -7,8 +8,8 @@ import { keys } from "./keys.ts";
 export const allowLossSchema = z
   .array(
     // A `*` can't stand for the type of loss, or the consent would name nothing.
-    z.string().regex(/^[a-z][a-z\d-]*(?:\/[\w*./:@-]+)?$/, {
-      error: "give a name that the plan shows, such as etcd-history or volume/vol-0a1b; * may only follow the /",
+    z.string().regex(/^[a-z][a-z\d-]*(?:\/[^\s,]+)?$/, {
+      error: "give a name that the plan shows, such as etcd-history or topic/orders; * may only follow the /",
     }),
   )
   .optional()
@@ -36,5 +37,6 @@ export function howToAllowLoss(environment: Consent, damage: readonly Damage[]):
   const missing = damage.filter((one) => !allowsLoss(environment, one)).map(({ loss }) => loss);
   const names = new Set([...(environment.allowLoss ?? []), ...missing]);
   const file = writtenIn(environment.limits) ?? `the file of environment ${environment.name}`;
-  return `put this line into ${file}: allowLoss: [${[...names].join(", ")}]`;
+  const list = stringify([...names], { collectionStyle: "flow", flowCollectionPadding: false, lineWidth: 0 });
+  return `put this line into ${file}: allowLoss: ${list.trimEnd()}`;
 }

@@ -351,7 +351,7 @@ interface Guarded<P> {
    */
   sideEffect?(spec: P, environment: Environment): string | undefined;
   /** What it may destroy for good on this platform. The guard refuses it unless the environment allows each loss. */
-  damage?(spec: P, inventory: Inventory): readonly Damage[];
+  damage?(spec: ProbeSpec & P, inventory: Inventory): readonly Damage[];
   /** For the plan: the data that it writes, if the run takes this long. */
   footprint?(spec: P, environment: Environment, takesMs: number): string | undefined;
   /** Its etcd operations per second, if more than one per check; for the guard. */

@@ -36,6 +36,7 @@ import { mayHit, notToChoose } from "./target-policy.ts";
 import { cutOffPods, largestDraw, machineOf, unlistedMachines, zonesLost } from "./blast-radius.ts";
 import { withHolds } from "./fault-duration.ts";
 import { withIssuerTolerances } from "./mesh-issuers.ts";
+import { withTargetDamage } from "./target-damage.ts";
 import { withLongestTimes } from "./tolerance.ts";
 import { chooseZones, withZones } from "./choose-zones.ts";
 import { quorumSum } from "./quorum.ts";
@@ -346,7 +347,7 @@ export async function planFault({
   const { plan, among: leaders } = await aimedAtLeader(zoned, chosen, context, mayAim ? drawAmong : undefined);
   const { sparesZone, hitsZone } = kind;
   const own = {
-    ...withCondition(roles.annotate(plan), spec, kind, inventory),
+    ...withCondition(roles.annotate(await withTargetDamage(plan, context)), spec, kind, inventory),
     id: spec.id,
     kind: spec.kind,
     when: whenOf(spec, repeat),

@@ -9,8 +9,9 @@ import { verdictText } from "../verdict-text.ts";
 import { addresses, etcdctlVariables, etcdEndpoints, etcdPki, members, newUser, startHosts } from "./platform/index.ts";
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
-const { commands } = parse(/```yaml\n(commands:.*?)```/s.exec(read("docs/how-to/etcd-chores.md"))![1]!) as {
+const { commands, allowLoss } = parse(/```yaml\n(commands:.*?)```/s.exec(read("docs/how-to/etcd-chores.md"))![1]!) as {
   commands: object;
+  allowLoss: string[];
 };
 const etcdctl = `etcdctl --endpoints ${etcdEndpoints.join()}`;
 
@@ -28,7 +29,11 @@ async function setUp({
   const writes = `curl -fsS --cacert $ETCDCTL_CACERT --cert $ETCDCTL_CERT --key $ETCDCTL_KEY -d '{"key":"YQ=="}' '${etcdEndpoints[0]}/v3/kv/put?[1-500]'`;
   if (password) await hosts.sh("laptop", `${writes}; ${etcdctl} user add root:${password}; ${etcdctl} auth enable`);
   const etcd = { ...(hosts.environment["etcd"] as object), ...login };
-  const user = newUser(hosts, { commands, etcd, ...environment }, password ? { ETCDCTL_USER: `root:${password}` } : {});
+  const user = newUser(
+    hosts,
+    { commands, allowLoss, etcd, ...environment },
+    password ? { ETCDCTL_USER: `root:${password}` } : {},
+  );
   const own = {
     MEMBERS: members.map((name) => `${name}=${addresses[name]}`).join(" "),
     SPARE: addresses.m1,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { readFile, rm } from "node:fs/promises";
+import { appendFile, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { verdictText } from "../verdict-text.ts";
 import { createNamespace, newUser, until, useCluster, type Namespace, type User } from "./cluster/index.ts";
@@ -11,6 +11,7 @@ const allowed = { labels: { app: "web", drills: "allowed" } };
 async function teamOf(shop: Namespace): Promise<User> {
   const user = newUser({ kubeconfig: await shop.admin() });
   await user.expectExit(0, "init", "--namespace", shop.name, "--name", shop.name);
+  await appendFile(join(user.folder, "environments/default.yaml"), `allowLoss: [data/${shop.name}/deployment/web]\n`);
   return user;
 }
 

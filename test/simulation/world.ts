@@ -210,6 +210,7 @@ export function worldFor({
     traffic,
     reach: { local: {} },
     commands: sampleCommands,
+    allowLoss: ["etcd-writes", "data/*", "job/*", "pod/*", "topic/*"],
     etcd: { endpoints: etcd.members.map(({ host }) => `http://${host}:2379`), clusterId: "cafe" },
     ...kubeconfig,
     ...events,

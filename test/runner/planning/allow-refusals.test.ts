@@ -25,7 +25,7 @@ describe("a login without allow", () => {
     ["a request that may stand for another", { one: http("https://shop.example.com/a?_method=DELETE") }, ["* /**"]],
     [
       "a probe that lists no requests",
-      { port: { kind: "tcp", address: "shop.example.com:443", tls: true, send: "x" } },
+      { port: { kind: "tcp", address: "shop.example.com:443", tls: true, send: "x", expect: "y" } },
       ["* /**"],
     ],
   ] as const)

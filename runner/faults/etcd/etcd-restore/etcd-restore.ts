@@ -44,7 +44,7 @@ export default defineFault({
   description:
     "It runs the command that has `use: etcd-snapshot`, waits, and runs the one that has `use: etcd-restore`. The fault has taken effect once every voter is healthy and has the data of that snapshot.",
   notes: [
-    "Whatever any client writes between the snapshot and the restore is lost for good. The restore takes every member down, so the drill needs `quorumLoss: expected`.",
+    "Whatever any client writes between the snapshot and the restore is lost for good, so the environment needs `etcd-writes` under `allowLoss`. The restore takes every member down, so the drill needs `quorumLoss: expected`.",
     "If the restore changes the cluster's id, the current run continues with the new id. Put that id into `etcd.clusterId` before the next run.",
   ],
   undoneBy:
@@ -77,6 +77,7 @@ export default defineFault({
       says: `take a snapshot of etcd by running ${textOf(command.run, [])}, and restore it ${formatDuration(spec.snapshotAge)} later by running ${text} (not undone: what any client writes in between is lost)`,
       waitsMs: waitsMs + command.timeout + spec.snapshotAge,
       objections: await commandObjections(command, [], world),
+      damage: [{ loss: "etcd-writes", says: "the restore discards what any client writes after the snapshot" }],
       undoOnlyCleansUp: true,
     });
     return { ...record, snapshot: name };

@@ -32,6 +32,7 @@ import {
   type PodRef,
   type World,
 } from "../../../platform/index.ts";
+import { damageOfChaos } from "./chaos-mesh-damage.ts";
 import { isAllInjected, isForced, phaseOf, readChaos, stillOpen, type ChaosObject } from "./chaos-mesh-status.ts";
 import { annotationMarks, isOwn, lookUntilFound, withoutMarks, type TagContext } from "../../../undoing/index.ts";
 import { objectName, requireAdmitted } from "../../undo-records.ts";
@@ -78,6 +79,7 @@ export default defineFault({
     "It needs Chaos Mesh 2 in the cluster. If firedrill and its watchdog both die, Chaos Mesh ends the fault by itself, two minutes after the latest time at which firedrill would have undone it.",
   undoneBy: "deleting the object and waiting until Chaos Mesh has recovered every pod",
   notes: [
+    "Experiments that run code or falsify data need `data/<namespace>/<workload>` under `allowLoss` in the environment. These are `JVMChaos`, `IOChaos` other than `latency` and `fault`, `HTTPChaos` with `replace` or `patch`, and `StressChaos` with options for stress-ng.",
     "`HTTPChaos` may do nothing to a pod in a service mesh, whatever its status says. The drill can then only pass if a probe notices the fault, so prefer `route-error` and `route-delay`.",
     "firedrill gives Chaos Mesh the names of the pods, including `peers`, so it hits exactly those that the guard has checked. Chaos Mesh's experiments on clouds and physical machines are not supported, as they have no pods to check.",
   ],
@@ -150,6 +152,7 @@ export default defineFault({
       how: [spec.chaos, ...settings].join(", "),
       says: `have Chaos Mesh inject ${spec.chaos}${settings.length > 0 ? ` (${settings.join(", ")})` : ""} into ${podNames(picked)}${peers.length > 0 ? `, between them and ${podNames(peers)}` : ""} (undone by deleting the object, so that Chaos Mesh recovers the pods)`,
       ...(kills(spec) && { undoOnlyCleansUp: true as const }),
+      damage: damageOfChaos(spec.chaos, spec.spec, picked),
       waitsMs: injectsWithinMs,
       objections: [
         ...(spec.peers && spec.chaos !== "NetworkChaos"

@@ -59,7 +59,7 @@ export default defineFault({
       .boolean()
       .default(false)
       .describe(
-        "Also evicts pods that no controller would recreate. Without it, the drill is refused if there are such pods",
+        "Also evicts pods that no controller would recreate. The environment has to list them under `allowLoss`. Without it, the drill is refused if there are such pods",
       ),
     deleteEmptyDirData: z
       .boolean()

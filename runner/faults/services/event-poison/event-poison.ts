@@ -6,7 +6,8 @@ import { requireWorkloads } from "../../kubernetes/objects/pods.ts";
 export default defineFault({
   name: "event-poison",
   summary: "publishes events that their consumers can't process",
-  description: "They stay in the log. The environment has to list the topic in `events.topics`.",
+  description:
+    "They stay in the log. The environment has to list the topic in `events.topics`, and as `topic/<name>` under `allowLoss`.",
   example: { topic: "orders.placed", select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
     topic: z
@@ -47,6 +48,12 @@ export default defineFault({
       context.refuse(
         `${topic === "" ? "no topic is given" : `it would publish to ${topic}`}, and environment ${environment.name} lists ${topics.join(", ") || "none"} in events.topics`,
       );
+    else
+      context.plan({
+        damage: [
+          { loss: `topic/${topic}`, says: `malformed events stay in ${topic}, and can block each of its consumers` },
+        ],
+      });
     return { topic };
   },
 

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { runsOnce } from "../../../../scenarios/once.ts";
 import type { ProbeSpec } from "../../../../scenarios/schema.ts";
-import { ExpectedError } from "../../../core/index.ts";
+import { ExpectedError, workloadDataLoss } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
 import { defineProbe, inNamespaces, inventoryRules } from "../../../kinds/index.ts";
 import { kubectl, observerImage } from "../../../platform/index.ts";
@@ -21,7 +21,7 @@ export default defineProbe<TrialSettings>({
     "Each check starts a pod, which has to become ready within the timeout. If the workload is in a mesh, the pod has to join it too. firedrill then sends the pod a request through `pods/proxy`, which the pod has to answer. firedrill skips the request if it lacks the permission `pods/proxy`, if the pod declares no TCP port, or if a network policy covers the pod. In Linkerd, firedrill also skips the request if the new pod has no HTTP readiness probe.",
   notes: [
     "Its pods lack the workload's labels, so they get no traffic from its Services, and its controller and budgets don't apply to them. Quotas and namespace-wide network policies still apply.",
-    "With `start: copy`, the pod runs your application with its secrets: it may consume messages, win an election or migrate a database. Its persistent volumes are replaced by empty ones.",
+    "With `start: copy`, the pod runs your application with its secrets: it may consume messages, win an election or migrate a database. The environment therefore has to list `data/<namespace>/<workload>` under `allowLoss`. Its persistent volumes are replaced by empty ones.",
   ],
   example: { select: { namespace: "shop", owner: "deployment/web" } },
   schema: z.strictObject({
@@ -66,6 +66,15 @@ export default defineProbe<TrialSettings>({
 
   startsPods: true,
   sideEffect: whatItStarts,
+  damage: ({ start, select: { namespace = "", owner } = {} }) =>
+    start === "copy" && owner !== undefined
+      ? [
+          {
+            loss: workloadDataLoss(namespace, owner),
+            says: `a copy of ${owner} has its secrets, and may consume its messages or migrate its database`,
+          },
+        ]
+      : [],
 
   async preflight(spec, context) {
     const { name, timeoutMs, world } = context;

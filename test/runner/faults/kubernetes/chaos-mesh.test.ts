@@ -47,6 +47,25 @@ describe("chaos-mesh", () => {
     ]);
   });
 
+  it("declares the loss of a workload's data only for experiments that run code or falsify data", async () => {
+    const lossesOf = async (chaos: string, spec: object) =>
+      (await planned(chaosMesh, { ...web, chaos, spec }))[1].damage?.map(({ loss }) => loss) ?? [];
+    for (const [chaos, spec] of [
+      ["JVMChaos", { action: "ruleData", ruleData: "RULE x" }],
+      ["IOChaos", { action: "mistake" }],
+      ["HTTPChaos", { replace: { method: "DELETE" } }],
+      ["StressChaos", { stressors: { cpu: { workers: 1, options: ["--hdd", "1"] } } }],
+    ] as const)
+      assert.deepEqual(await lossesOf(chaos, spec), ["data/shop/deployment/web"], chaos);
+    for (const [chaos, spec] of [
+      [delay.chaos, delay.spec],
+      ["IOChaos", { action: "latency" }],
+      ["HTTPChaos", { abort: true }],
+      ["StressChaos", { stressors: { cpu: { workers: 1 } } }],
+    ] as const)
+      assert.deepEqual(await lossesOf(chaos, spec), [], chaos);
+  });
+
   it("sends header values to the cluster, but keeps them out of its undo record", async () => {
     const spec = {
       port: 80,
