@@ -35,7 +35,7 @@ async function startApi(trouble: "401s meanwhile" | "401s for good" | "issuer do
     { login = { oauth2 }, probe = {}, more = {} }: Partial<Record<string, object>> = {},
   ): Promise<string> {
     service.environment({
-      credentials: { [api.url]: { allow: ["* /**"], ...login } },
+      credentials: { [api.url]: Object.keys(login).length > 0 ? { allow: ["* /**"], ...login } : {} },
       machines: [{ name: "m1" }],
       reach: { local: {} },
       observers: { node: process.execPath },

@@ -34,6 +34,7 @@ export class FakeAws extends FakeAccount {
       kubernetes: { kubeconfig: "/etc/kubeconfig", context: "staging" },
       reach: { local: {} },
       commands: sampleCommands,
+      allowLoss: ["etcd-writes", "topic/*"],
       ...this.fis.environment,
       traffic: { hosts: ["*.example.com"], maxRate: "100/s", maxRequests: 10_000 },
       events: { nats: { servers: "nats.example.com:4222" }, topics: ["orders.placed"] },
