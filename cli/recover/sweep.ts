@@ -128,8 +128,12 @@ function named({ things, ...found }: Swept["undone"][number]): object {
   return { ...found, things: things.map(({ type, id, namespace, name }) => ({ type, id, namespace, name })) };
 }
 
-function tellOfRest({ forHuman, elsewhere, notDue = [], skipped = [] }: Omit<SweepResult, "undone">, say: Say): void {
+function tellOfRest(
+  { forHuman, elsewhere, notDue = [], skipped = [], forbidden }: Omit<SweepResult, "undone">,
+  say: Say,
+): void {
   for (const one of skipped) warn(statusWords.notSearched(one));
+  if (forbidden) say(sweepWords.forbidden(forbidden), { type: "not-searched", parts: forbidden });
   for (const one of elsewhere)
     say(sweepWords.leftAlone(one), {
       type: "elsewhere",

@@ -36,7 +36,7 @@ export interface PlatformSearch {
  */
 export function searchPlatform(environment: Environment, underWay: readonly string[]): Promise<PlatformSearch> {
   return withWorld(environment, async (world) => {
-    const { faults: marked, unseen, only, skipped = [] } = await findMarks(world);
+    const { faults: marked, unseen, only, skipped = [], forbidden } = await findMarks(world);
     const observers = await leftObservers(world);
     const isLeft = ({ run }: { readonly run: string }): boolean => !underWay.includes(run);
     return {
@@ -47,7 +47,11 @@ export function searchPlatform(environment: Environment, underWay: readonly stri
         ...observers.left.filter(isLeft).map((one) => ({ what: statusWords.observersLeft(one) })),
       ].map((found) => ({ ...found, todo: advice("recover --sweep") })),
       unknown: [...unseen, ...observers.unseen].map(statusWords.notSearched),
-      notChecked: [...(only ? [statusWords.otherNamespaces(only)] : []), ...skipped.map(statusWords.skipped)],
+      notChecked: [
+        ...(only ? [statusWords.otherNamespaces(only)] : []),
+        ...(forbidden ? [statusWords.forbidden(forbidden)] : []),
+        ...skipped.map(statusWords.skipped),
+      ],
     };
   });
 }

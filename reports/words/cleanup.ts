@@ -157,6 +157,8 @@ export const sweepWords = {
   /** Finding no tags proves nothing for a run that died just now. */
   tagsMayBeLate: (nowMs: number, lateMs: number) =>
     `${lateTags(lateMs)}: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`,
+  forbidden: (parts: readonly string[]) =>
+    `not searched: ${listed(parts, 5)}, which these credentials may not list; if a drill with other credentials changed them, sweep with those`,
   dryRun: "dry run: nothing was changed",
   get runIsAlive() {
     return `the faults of a live run are not swept; stop it first, and it will undo everything itself: ${advice("stop")}`;
@@ -173,9 +175,9 @@ export const sweepWords = {
   keysLeft: (run: string, keys: number, todo: string) =>
     `run ${run} has keys in etcd (${keys}), which are left alone, as another environment may have the same prefix; once it is over, delete them with:${commandLines(todo)}`,
   moreWithKeys: (runs: number) => `${count(runs, "more run has", "more runs have")} keys in etcd`,
-  conclusion({ undone, forHuman, elsewhere, notDue }: SweepResult, environment: string): string {
+  conclusion({ undone, forHuman, elsewhere, notDue, forbidden }: SweepResult, environment: string): string {
     const done = `undid ${count(undone.length, "fault")} of ${count(new Set(undone.map(({ run }) => run)).size, "run")}`;
-    const nothing = `nothing${elsewhere.length > 0 ? " else" : ""} in environment ${environment} ${notDue ? "is overdue" : "carries firedrill's ownership tags"}`;
+    const nothing = `nothing${elsewhere.length > 0 ? " else" : ""}${forbidden ? " that was searched" : ""} in environment ${environment} ${notDue ? "is overdue" : "carries firedrill's ownership tags"}`;
     if (forHuman.length > 0) return `${undone.length > 0 ? `${done}; ` : ""}a human is needed, then sweep again`;
     return undone.length > 0 ? `${done}; ${nothing} any more` : nothing;
   },

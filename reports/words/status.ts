@@ -2,6 +2,7 @@
 import { advice } from "../../runner/core/advice.ts";
 import { recoverIn } from "./left-runs.ts";
 import type { Broken, OpenSlot, RunReport, ScheduleWords, SlotWords, Status } from "../../runner/campaigns/index.ts";
+import { listed } from "../../runner/core/counts.ts";
 import { roughTime } from "../../runner/core/durations.ts";
 import type { LeftRun, LockRecord } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -50,6 +51,7 @@ export const statusWords = {
   skipped: ({ what, why }: { readonly what: string; readonly why: string }) => `${what}: ${why}`,
   otherNamespaces: (searched: readonly string[]) =>
     `namespaces other than ${searched.join(", ")}, which these credentials may not list`,
+  forbidden: (parts: readonly string[]) => `${listed(parts, 5)}, which these credentials may not list`,
   noPlatform: "no platform was searched for faults; name one with --env or --lab",
   defaultIsLab: (file: string) => `the lab of ${file} was not searched for faults; name it with --env`,
   stillMarked: (fault: string) => `checked just now: the platform still has the ownership tags of fault ${fault}`,

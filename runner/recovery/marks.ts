@@ -130,8 +130,7 @@ function mayPass(finding: MarkFinding): boolean {
 
 /** Systems Manager and Kubernetes start something as root on each machine, which a drill on pods mustn't cause. */
 function machinesToSearch({ reach }: Environment, usesReach: boolean): SearchOptions {
-  if (!reach?.ssm && !reach?.kubernetes) return { maxMachines: 100 };
-  return { maxMachines: usesReach ? 20 : 0 };
+  return { skipsMachines: !usesReach && Boolean(reach?.ssm ?? reach?.kubernetes) };
 }
 
 /** The runs among these marks whose journals say that all their faults were undone. */

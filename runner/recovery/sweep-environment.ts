@@ -13,12 +13,13 @@ type Input = Parameters<typeof lockForSweep>[0] &
 /** @throws Refused while a run is alive */
 export async function sweepEnvironment(input: Input): Promise<SweepFindings & { readonly isClean: boolean }> {
   const undone: SweepFindings["undone"][number][] = [];
-  const findings = ({ forHuman, notDue = [] }: Swept, isClean: boolean) => ({
+  const findings = ({ forHuman, notDue = [], forbidden }: Swept, isClean: boolean) => ({
     isClean,
     undone,
     rulesOut: (run: string, kind: string): boolean =>
       input.kinds.faults[kind]?.raisesLoad === true ||
       (forHuman.length === 0 &&
+        forbidden === undefined &&
         !notDue.some((one) => one.run === run) &&
         input.kinds.faults[kind]?.fromTags !== undefined &&
         !input.kinds.faults[kind].isUntagged),

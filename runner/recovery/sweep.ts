@@ -62,7 +62,7 @@ export type SweepNote =
   | { readonly code: "no-lock"; readonly where: string; readonly why: string }
   | { readonly code: "recorded"; readonly text: string };
 
-export interface Swept extends Pick<Look, "skipped"> {
+export interface Swept extends Pick<Look, "skipped" | "forbidden"> {
   readonly undone: readonly FoundFault[];
   readonly forHuman: readonly Stuck[];
   /** Faults that were left alone because they are not overdue; only in a sweep of expired faults. */
@@ -162,7 +162,7 @@ export async function sweep(input: SweepInput): Promise<Swept> {
         undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])),
         forHuman,
         elsewhere: sorted.elsewhere,
-        ...(look.skipped && { skipped: look.skipped }),
+        ...leftOut(look),
         ...(expiredOnly && { notDue: sorted.notDue }),
       };
     }
@@ -207,7 +207,11 @@ export async function previewSweep(
   await requireAccount(world);
   const look = await findTaggedResources(world, () => checkCluster(world));
   const { strange, ...rest } = await sortOut(look.seen, scope);
-  return { ...rest, forHuman: [...strange, ...notSearched(look)], ...(look.skipped && { skipped: look.skipped }) };
+  return { ...rest, forHuman: [...strange, ...notSearched(look)], ...leftOut(look) };
+}
+
+function leftOut({ skipped, forbidden }: Look): Pick<Look, "skipped" | "forbidden"> {
+  return { ...(skipped && { skipped }), ...(forbidden && { forbidden }) };
 }
 
 function notSearched({ unseen }: Look): Stuck[] {

@@ -9,6 +9,14 @@ import {
   type World,
 } from "../platform/index.ts";
 
+/**
+ * These credentials may not list something that few drills use. They can't have changed it either, so that blocks
+ * nothing, but other credentials may have.
+ */
+export class MayNotList extends Error {
+  override readonly name = "MayNotList";
+}
+
 export interface Found<T> {
   readonly found: readonly T[];
   /** The namespaces that were searched; omitted if the whole cluster was. */

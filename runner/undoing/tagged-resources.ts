@@ -3,6 +3,7 @@ import {
   count,
   exitCodes,
   ExpectedError,
+  forEachConcurrently,
   listed,
   messageOf,
   realClock,
@@ -34,7 +35,7 @@ import {
   type World,
 } from "../platform/index.ts";
 import { activeExperiments, experimentType } from "./experiments.ts";
-import { listReadable, type Search } from "./list-readable.ts";
+import { listReadable, MayNotList, type Search } from "./list-readable.ts";
 import { lookThroughAddOn, lookThroughRoutes } from "./optional-kinds.ts";
 import { denial, denialOfMachine } from "./denied.ts";
 import { rolelessInstances, type RolelessInstances } from "./roleless-instances.ts";
@@ -75,8 +76,8 @@ interface Unseen {
 }
 
 export interface SearchOptions {
-  /** How many machines may be contacted; with 0, machines are no part of the search. */
-  readonly maxMachines?: number;
+  /** Leaves out the machines, so that none is logged in to. */
+  readonly skipsMachines?: boolean;
 }
 
 export interface Look {
@@ -86,6 +87,8 @@ export interface Look {
   readonly only?: readonly string[];
   /** What a drill may have hit, but is left out on purpose; omitted if nothing. */
   readonly skipped?: readonly Pick<Unseen, "what" | "why">[];
+  /** The parts that few drills use, and that these credentials may not list; omitted if there are none. */
+  readonly forbidden?: readonly string[];
 }
 
 /** What may carry ownership tags in Kubernetes: everything that faults change, and what they could change one day. */
@@ -114,7 +117,7 @@ const autoScalingGroup = "auto-scaling-group";
 export async function findTaggedResources(
   world: World,
   sameCluster: () => Promise<void>,
-  { maxMachines = Infinity }: SearchOptions = {},
+  { skipsMachines = false }: SearchOptions = {},
 ): Promise<Look> {
   const { aws, commands, etcd, kubernetes, plugins, reach } = world.environment;
   // etcd goes first: loading the other clients keeps this process busy for longer than etcd's timeout.
@@ -130,7 +133,7 @@ export async function findTaggedResources(
         ].map((look) => look.then(asOnAws))
       : []),
     ...(kubernetes ? [seenInKubernetes(world, sameCluster).then(asMainApi)] : []),
-    ...(reach && maxMachines > 0 ? [part("machines", () => seenOnMachines(world, maxMachines))] : []),
+    ...(reach && !skipsMachines ? [part("machines", () => seenOnMachines(world))] : []),
     ...(commands ? [part("commands started on this machine", () => begunHere(world))] : []),
     ...(plugins ? [part("faults of plugins on this machine", () => injectedByPlugins(world))] : []),
   ]);
@@ -148,11 +151,13 @@ function asOnAws(look: Look): Look {
 function together(looks: readonly Look[]): Look {
   const only = new Set(looks.flatMap((look) => look.only ?? []));
   const skipped = looks.flatMap((look) => look.skipped ?? []);
+  const forbidden = looks.flatMap((look) => look.forbidden ?? []);
   return {
     seen: looks.flatMap(({ seen }) => seen),
     unseen: looks.flatMap(({ unseen }) => unseen),
     ...(only.size > 0 ? { only: [...only].sort() } : {}),
     ...(skipped.length > 0 && { skipped }),
+    ...(forbidden.length > 0 && { forbidden }),
   };
 }
 
@@ -162,6 +167,7 @@ async function part(what: string, look: () => Promise<SeenThing[] | Omit<Look, "
     return { unseen: [], ...(Array.isArray(found) ? { seen: found } : found) };
   } catch (error) {
     if (error instanceof ExpectedError && error.exitCode === exitCodes.refused) throw error;
+    if (error instanceof MayNotList) return { seen: [], unseen: [], forbidden: [what] };
     return { seen: [], unseen: [{ what, why: messageOf(error), passing: isTransient(error) }] };
   }
 }
@@ -245,9 +251,10 @@ async function seenInEtcd(world: World): Promise<SeenThing[]> {
 }
 
 const machine = "machine";
+const machinesAtOnce = 100;
 
 /** Changes that machines revert by themselves when their time is up. Machines that are denied aren't contacted. */
-async function seenOnMachines(world: World, max: number): Promise<Look> {
+async function seenOnMachines(world: World): Promise<Look> {
   const client = await world.machines();
   const reached = (await reachedMachines(world)).filter((one) => !denialOfMachine(world.environment, one));
   let roleless: RolelessInstances = {};
@@ -257,7 +264,7 @@ async function seenOnMachines(world: World, max: number): Promise<Look> {
   });
   const { optedIn = [], strangers = [] } = roleless;
   const allowed = [...reached, ...optedIn];
-  const looks = allowed.slice(0, max).map((one) =>
+  const lookAt = (one: (typeof allowed)[number]) =>
     part(`${machine} ${one.name}`, async () =>
       (await client.marks(one)).flatMap(({ key, tags }) =>
         seenAs({ type: machine, id: one.id, name: one.name, address: one.address }, tags).map((seen) => ({
@@ -265,11 +272,16 @@ async function seenOnMachines(world: World, max: number): Promise<Look> {
           keys: [key],
         })),
       ),
-    ),
-  );
-  const why = `only the first ${max} are; firedrill status searches all`;
-  const unseen = allowed.slice(max).map(({ name }) => ({ what: `${machine} ${name}`, why, passing: false }));
-  return together([...(await Promise.all(looks)), listing, { seen: [], unseen, skipped: asSkipped(strangers) }]);
+    );
+  const looks = new Map<object, Look>();
+  const search = async (one: (typeof allowed)[number]) => void looks.set(one, await lookAt(one));
+  const failures = await forEachConcurrently(allowed, machinesAtOnce, search);
+  if (failures.length > 0) throw failures[0];
+  return together([
+    ...allowed.map((one) => looks.get(one)!),
+    listing,
+    { seen: [], unseen: [], skipped: asSkipped(strangers) },
+  ]);
 }
 
 function asSkipped(strangers: readonly Instance[]): NonNullable<Look["skipped"]> {

@@ -1,4 +1,4 @@
-import { jsonOf, outputOf, type Labels, type Word } from "../core/index.ts";
+import { jsonOf, messageOf, outputOf, type Labels, type Word } from "../core/index.ts";
 import { z } from "zod";
 import { quoted } from "../../scenarios/shell.ts";
 import type { Environment } from "../environment/index.ts";
@@ -15,6 +15,7 @@ import {
   type World,
   type ZonalShift,
 } from "../platform/index.ts";
+import { MayNotList } from "./list-readable.ts";
 import { ownershipTagKeys } from "./ownership-tags.ts";
 
 /** A resource that can't carry tags, with the ownership tags that are stored for it in another way. */
@@ -38,7 +39,9 @@ export function alarmKey(environment: Pick<Environment, "etcd">, id: string): st
 
 /**
  * Alarms that faults raised and didn't clear: every tagged one, active or not, and every active one that looks like
- * ours, without tags if those are gone. A user who can't read keys can't have tagged any.
+ * ours, without tags if those are gone.
+ *
+ * @throws MayNotList
  */
 export async function alarmsLeft(world: World): Promise<Omit<Untaggable, "name">[]> {
   const { environment } = world;
@@ -57,7 +60,7 @@ export async function alarmsLeft(world: World): Promise<Omit<Untaggable, "name">
         .map(({ memberId }) => ({ id: memberId, tags: {} })),
     ];
   } catch (error) {
-    if (/permission denied/.test(String(error))) return [];
+    if (/permission denied/.test(String(error))) throw new MayNotList(messageOf(error));
     throw error;
   }
 }
@@ -76,7 +79,7 @@ export function ruleAt(path: string): { readonly acl: WebAcl; readonly rule: str
   return { acl: { name, id: acl }, rule };
 }
 
-/** All rules of all web ACLs. Credentials that can't list them can't have added any. */
+/** All rules of all web ACLs. @throws MayNotList */
 export async function rulesOfWebAcls(world: World): Promise<Untaggable[]> {
   try {
     const waf = await world.waf();
@@ -92,7 +95,8 @@ export async function rulesOfWebAcls(world: World): Promise<Untaggable[]> {
     );
     return rules.flat();
   } catch (error) {
-    if (isDenied(error) || isNotServed(error)) return [];
+    if (isDenied(error)) throw new MayNotList(messageOf(error));
+    if (isNotServed(error)) return [];
     throw error;
   }
 }
@@ -177,7 +181,7 @@ export function tagsOfShift({ comment, startedAt, endsAt, resource }: ZonalShift
   };
 }
 
-/** All active shifts. Credentials that can't list them can't have started any. */
+/** All active shifts. @throws MayNotList */
 export async function activeShifts(world: World): Promise<Untaggable[]> {
   try {
     const shifts = await (await world.zonalShift()).active();
@@ -187,7 +191,8 @@ export async function activeShifts(world: World): Promise<Untaggable[]> {
       tags: tagsOfShift(shift),
     }));
   } catch (error) {
-    if (isDenied(error) || isNotServed(error) || codeOf(error).includes("NotFound")) return [];
+    if (isDenied(error)) throw new MayNotList(messageOf(error));
+    if (isNotServed(error) || codeOf(error).includes("NotFound")) return [];
     throw error;
   }
 }

@@ -1,5 +1,11 @@
 import assert from "node:assert/strict";
-import { stuckInWords, sweepNoteInWords, titleOf, type SweepResult } from "../../../reports/words/cleanup.ts";
+import {
+  stuckInWords,
+  sweepNoteInWords,
+  sweepWords,
+  titleOf,
+  type SweepResult,
+} from "../../../reports/words/cleanup.ts";
 import { ExpectedError } from "../../../runner/core/index.ts";
 import { loadKinds, type Fault } from "../../../runner/kinds/index.ts";
 import { discoveryPermissions, findTaggedResources, untagByHand } from "../../../runner/undoing/tagged-resources.ts";
@@ -236,6 +242,18 @@ describe("a sweep", () => {
     assert.deepEqual(forHuman, []);
     assert.equal(undone.length, 1);
     assert.deepEqual(aws.state(), before);
+  });
+
+  it("names the optional parts that it may not list", async () => {
+    assert.equal((await swept()).forbidden, undefined);
+    const denied = new ExpectedError("AWS ListWebACLs is not allowed for these credentials", undefined, {
+      cause: awsError("AccessDeniedException", "no"),
+    });
+    const waf = await world.waf();
+    world = { ...world, waf: async () => ({ ...waf, acls: () => Promise.reject(denied) }) };
+    const result = await swept();
+    assert.deepEqual([result.forbidden, result.forHuman], [["web ACLs"], []]);
+    assert.match(sweepWords.conclusion(result, "staging"), /^nothing that was searched in environment staging/);
   });
 
   it("never treats what it may not list as empty", async () => {
