@@ -126,7 +126,7 @@ export function follow(progress: Progress, entry: Entry): void {
       return;
     case "fault.undone":
       setState(progress, entry.fault, entry.verified ? "undone" : "failed");
-      if (entry.verified) isRestored(progress, entry.fault, (last) => last === null);
+      if (entry.verified && !entry.leftToPlatform) isRestored(progress, entry.fault, (last) => last === null);
       return;
     case "observations":
       // Checks cut off by the end of the run say nothing about the service.

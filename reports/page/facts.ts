@@ -81,6 +81,7 @@ function whereOf({ kind, zone, namespace, workload, node }: Target): string {
 function undo(fault: JudgedFault): Content {
   if (fault.undone !== null) {
     const said = html`${moment(fault.undone.atMs)}: ${name(fault.undone.said)}`;
+    if (fault.undone.leftToPlatform) return said;
     return fault.undone.verified ? html`verified, ${said}` : html`<b class="bad">not verified</b>, ${said}`;
   }
   return fault.open ? html`<b class="bad">${plainWords.stillInPlace}</b>` : "nothing to undo";

@@ -35,6 +35,7 @@ import { loadRequests, requestLanes, streamRequests } from "./requests.ts";
 import { scalingLanes } from "./scaling.ts";
 import { writeLanes } from "./writes.ts";
 import { holderLanes, type HolderLane } from "../words/roles.ts";
+import { undoneInWords } from "../words/undone.ts";
 
 interface Choice {
   readonly name: string;
@@ -191,7 +192,7 @@ export function faultInWords(fault: JudgedFault): string {
     `${fault.kind} on ${targetsInWords(fault)}`,
     injectedMs === null ? "not injected" : `injected at ${moment(injectedMs)}`,
     error !== null && `failed: ${error}`,
-    undone && `${undone.verified ? "undone" : "undo not verified"} at ${moment(undone.atMs)}: ${undone.said}`,
+    undone && `${undoneInWords(undone, "undo not verified")} at ${moment(undone.atMs)}: ${undone.said}`,
     fault.open && plainWords.stillInPlace,
   ]
     .filter(Boolean)

@@ -12,6 +12,7 @@ import { plainWords } from "../words/verdicts.ts";
 import type { Table } from "./table.ts";
 import { certainOutages } from "../data/outages.ts";
 import { outputOf } from "../data/command-output.ts";
+import { undoneInWords } from "../words/undone.ts";
 
 /** For a run that measures a command instead of injecting faults. */
 export function outagesTable(run: JudgedRun): Table {
@@ -52,7 +53,7 @@ function injectedAt({ injectedMs }: JudgedFault): string {
 }
 
 function undoOf({ error, open, undone }: JudgedFault): { state: string; undo: string } {
-  const ended = undone && `${undone.verified ? "undone" : "NOT verified as undone"} at ${moment(undone.atMs)}`;
+  const ended = undone && `${undoneInWords(undone, "NOT verified as undone")} at ${moment(undone.atMs)}`;
   return {
     state: clauses(error !== null && `failed: ${error}`, open ? "NOT UNDONE" : ended),
     undo: clauses(open && ended, undone?.said),

@@ -6,6 +6,7 @@ import type { JudgedChange, JudgedFault, JudgedRun, JudgedStream, MeasuredWork }
 import { because, calledOf } from "./sentences.ts";
 import { cut, type Cut } from "../data/cut.ts";
 import { moment, outageLength } from "./times.ts";
+import { undoneInWords } from "./undone.ts";
 
 /** In order of priority, for when there are too many to show. */
 export const eventKinds = ["run", "phase", "fault", "undo", "outage", "note", "platform", "call"] as const;
@@ -64,7 +65,7 @@ function ofFault({ id, kind, says, targets, intentMs, injectedMs, error, undone,
   if (injectedMs !== null) events.push(event("fault", injectedMs, `${id} injected: ${kind}${on}`, subjects));
   if (error !== null) events.push(event("fault", injectedMs ?? intentMs, `${id} failed: ${error}`, subjects));
   if (undone === null) return events;
-  const said = `${id} ${undone.verified ? "undone" : "undo not verified"}: ${undone.said}`;
+  const said = `${id} ${undoneInWords(undone, "undo not verified")}: ${undone.said}`;
   return [...events, event("undo", undone.atMs, open ? `${said}; it may still be in force` : said, subjects)];
 }
 

@@ -12,6 +12,7 @@ import { visibleMessage } from "../escaping/untrusted.ts";
 import { howToStop } from "./stop.ts";
 import { lookOf } from "./looks.ts";
 import { briefLines, fieldsOf, inOneMessage } from "./verdict/fields.ts";
+import { undoneInWords } from "./undone.ts";
 
 /** Shorter stalls are left to the report, which counts them; here they would drown out the rest. */
 const worthALineMs = 500;
@@ -94,7 +95,7 @@ function sayingOf(entry: Entry, called: (fault: string) => string): string | und
     case "fault.failed":
       return `${called(entry.fault)}: FAILED: ${entry.error}`;
     case "fault.undone":
-      return `${called(entry.fault)}: ${entry.verified ? "undone" : "NOT UNDONE"}: ${entry.said}`;
+      return `${called(entry.fault)}: ${undoneInWords(entry, "NOT UNDONE")}: ${entry.said}`;
     case "milestone":
       return entry.notYet === null
         ? undefined

@@ -259,6 +259,7 @@ export class Injection {
     journal.append("fault.undone", {
       fault: spec.id,
       ...undone,
+      ...(undone.verified && this.plan.maySurvive && !this.isResponse && { leftToPlatform: true }),
       ...(lapses.length > 0 && { hadEnded: [...lapses, ...(undone.hadEnded ?? [])] }),
       ...(this.extendedMs > 0 && { extendedMs: Math.ceil(this.extendedMs) }),
       tookMs: Math.ceil(clock.now() - beganMs),

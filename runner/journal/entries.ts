@@ -208,6 +208,10 @@ export const callsSchema = z.object({ byAction: counts, mostInASecond: number })
 export const undoneSchema = z.object({
   verified: z.boolean(),
   said: text,
+  leftToPlatform: z
+    .literal(true)
+    .optional()
+    .describe("The fault has no undo, so firedrill only cleaned up. Its targets' records say whether it has ended"),
   notAsBefore: list(text)
     .optional()
     .describe("What others deleted or changed meanwhile, so that it couldn't be restored as it was"),

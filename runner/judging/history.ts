@@ -205,13 +205,14 @@ export function readHistory(entries: Iterable<Entry>): History {
       }
       case "fault.undone": {
         const fault = faults.get(entry.fault);
-        const { verified, said, notAsBefore, hadEnded, tookMs } = entry;
+        const { verified, said, leftToPlatform, notAsBefore, hadEnded, tookMs } = entry;
         if (entry.lostProxy) notes.push({ atMs, fact: { code: "no-proxy", pods: entry.lostProxy } });
         if (fault?.lastsMs !== undefined) fault.lastsMs += entry.extendedMs ?? 0;
         if (!fault) break;
         if (tookMs !== undefined) fault.undoingMs = atMs - tookMs;
         fault.undone = {
           atMs,
+          ...(leftToPlatform && { leftToPlatform }),
           verified,
           said,
           ...(notAsBefore ? { notAsBefore } : {}),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { exitCodes } from "../../runner/core/index.ts";
 import { eventually } from "../eventually.ts";
@@ -18,6 +18,7 @@ commands:
     hits: { external: [service] }
   wreck: { run: [touch, down], inForce: [test, -e, down], selfHealing: true, hits: { external: [service] } }
   ping: { use: probe, readOnly: true, run: [sh, -c, 'touch pinged; test ! -e down -o -e standby'] }
+  fine: { use: probe, readOnly: true, run: ['true'] }
   slow: { use: probe, run: [sh, -c, 'test ! -e down && sleep 0.5'] }
   smoke: { use: probe, run: [sh, -c, 'test ! -e down && echo ran | tee -a smoked'] }
   failing:
@@ -116,6 +117,23 @@ describe("commands as probes and responses", function () {
       recovery: { timeout: "1s", stableFor: "200ms" },
     });
     assert.equal(runs.report().slos[0]!.reason, "probe smoke never ran, as the platform did not recover");
+  });
+
+  it("waits for a self-healing fault's own check, whatever the probes say", async () => {
+    const keys = { probes: { ping: probe("fine") }, faults: fault("wreck"), slos: [passes("ping")] };
+    await expectExit(
+      exitCodes.inconclusive,
+      "run",
+      ...drill({ ...keys, recovery: { timeout: "3s", stableFor: "200ms" } }),
+      "--yes",
+    );
+    assert.match(verdictText(runs.report().verdict), /wreck is still in effect/);
+
+    rmSync(join(folder, "down"));
+    const running = start(keys);
+    await running.says(/fault away: left to the platform/);
+    rmSync(join(folder, "down"));
+    expectEnded(exitCodes.held, ["run"], await running.ended);
   });
 
   it("is inconclusive when the smoke test is interrupted", async () => {
