@@ -30,6 +30,21 @@ export function letHappen(accidents: readonly Accident[], scene: Scene, victims:
       scene.clock.schedule(scene.startMs + accident.atMs, () => happens(accident, scene, victims));
 }
 
+const lookEveryMs = 500;
+
+function switchDuringFault(accident: Extract<Accident, { what: "switched" }>, scene: Scene, harness: Actor): void {
+  const { clock, switches } = scene;
+  if (switches.hasBegunUndo || harness.process.isDead()) return;
+  const open = scene.openFaults().length === 0 ? [] : scene.leftRun().open;
+  if (open.length === 0 || open.some(({ isCutShort }) => isCutShort))
+    return void clock.schedule(clock.now() + lookEveryMs, () => switchDuringFault(accident, scene, harness));
+  scene.tell(`somebody switches the ${accident.switched}`);
+  switches.switched.add(accident.switched);
+  clock.schedule(clock.now() + accident.forMs, () => {
+    if (switches.switched.delete(accident.switched)) scene.tell("somebody switches back");
+  });
+}
+
 function happens(accident: Accident, scene: Scene, { harness: whose, watchdog }: Victims): void {
   const harness = whose();
   const { clock, platform, disk } = scene;
@@ -68,6 +83,8 @@ function happens(accident: Accident, scene: Scene, { harness: whose, watchdog }:
       scene.tell(`somebody ends ${accident.kind}`);
       scene.endedEarly.push({ kind: accident.kind, atMs: clock.now() });
       return platform.changed();
+    case "switched":
+      return switchDuringFault(accident, scene, harness);
     case "disk full":
       if (isOver) return;
       scene.tell(`the disk of the harness is full for ${accident.forMs} ms`);

@@ -10,6 +10,7 @@ import { withLateEffects } from "./late-effects/draw.ts";
 import type { Accident, DrawnCluster, DrawnLife, DrawnPlatform, Trigger, Weather } from "./life.ts";
 import { withOddities } from "./oddities.ts";
 import { drawPolicy } from "./policy.ts";
+import { withSwitch } from "./switches.ts";
 import { watchedEvents } from "./watched.ts";
 
 /** One in this many seeds has late effects. */
@@ -48,7 +49,9 @@ export function drawNewLife(seed: number, kinds: Kinds): DrawnLife {
       : life;
   const whole = ofSpace.happens(0.03) ? withoutSpace(drawn, ofSpace) : drawn;
   const odd = withEarlyEnd(withOddities(whole, chance("oddities")), chance("early end"));
-  return withCutShort(ofPolicy.happens(0.3) ? withPolicy(odd, ofPolicy) : odd, chance("cut short"));
+  const cut = withCutShort(ofPolicy.happens(0.3) ? withPolicy(odd, ofPolicy) : odd, chance("cut short"));
+  const ofSwitch = chance("switch");
+  return ofSwitch.happens(0.15) ? withSwitch(cut, ofSwitch) : cut;
 }
 
 /** Adds the environment's policy, and people who change what it depends on during the drill. */

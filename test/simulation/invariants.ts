@@ -89,7 +89,7 @@ const mostTrouble = 0.5;
 /** Credentials that are renewed within this time don't delay an undo. */
 const shortMs = 60_000;
 /** These hinder the harness or its watchdog, or change the clock that the times are read from. */
-const hinders = new Set(["watchdog killed", "asleep", "disk full", "clock set"]);
+const hinders = new Set(["watchdog killed", "asleep", "disk full", "clock set", "switched"]);
 /** From due to undone: the watchdog waits for a hanging harness, and AWS takes a while. */
 const undoneSoonMs = 60_000;
 /** How long a fault may outlast its `for`, to be in force together with others. */
@@ -114,6 +114,7 @@ const invariants: readonly Invariant[] = [
   leavesNothingToTheWatchdog,
   recoversAll,
   leavesAllAsItWas,
+  leavesOtherPlatformsAlone,
   keepsTheMajority,
   hitsOnlyWhatItMay,
   keepsTheLimits,
@@ -202,6 +203,8 @@ function tellsWhatIsLeft({ ending, stopped }: Lived, run: JudgedRun | undefined,
   if (open.length === 0 && stopped.length > 0) return [`all was undone, it says, and ${stopped.join(", ")} is stopped`];
   if (open.length === 0 && run.verdict.exitCode === 6) return ["the exit code is 6, and nothing is left to undo"];
   const text = verdictText(run.verdict);
+  // Commands to run by hand would go to the other platform too.
+  if (text.includes("it would have gone to another platform")) return [];
   // As when only the tags could not be removed.
   if (stopped.length === 0 && text.includes("no command is left to run by hand")) return [];
   return open.length > 0 && !/by hand:\n\t(aws|kubectl|etcdctl|\$\(command -v sudo\)) /.test(text)
@@ -248,6 +251,10 @@ export function leavesAllAsItWas({ wanted, after }: Pick<Lived, "wanted" | "afte
           `${other.join(", ")} of the ${part}: ${JSON.stringify(things[other[0]!]) ?? "nothing"} became ${JSON.stringify(is[other[0]!]) ?? "nothing"}`,
         ];
   });
+}
+
+function leavesOtherPlatformsAlone({ changedElsewhere }: Lived): string[] {
+  return [...new Set(changedElsewhere)].map((change) => `an undo went to another platform: ${change}`);
 }
 
 function keepsTheMajority({ scenario, majorityLostBy }: Lived): string[] {

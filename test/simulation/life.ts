@@ -108,6 +108,9 @@ export const momentInWords: Readonly<Record<Moment, string>> = {
 /** At a time, or at a moment of the harness's n-th changing call, counted from 0. */
 export type Trigger = { readonly atMs: number } | { readonly atChange: number; readonly when: Moment };
 
+/** What leads to another platform after a switch: see `switches.ts`. */
+export type Switched = "cluster" | "account" | "context";
+
 export type Accident = Trigger &
   (
     | { readonly what: "killed"; readonly withItsMachine: boolean }
@@ -124,6 +127,8 @@ export type Accident = Trigger &
     | { readonly what: "clock set"; readonly byMs: number }
     /** Other people change something, by its name in `edits`. */
     | { readonly what: "edited"; readonly edit: string; readonly machine: number }
+    /** Takes effect once a fault is in force, and is switched back after `forMs`. */
+    | { readonly what: "switched"; readonly switched: Switched; readonly forMs: number }
     /** Other people end a fault of this kind before its time. */
     | { readonly what: "ended early"; readonly kind: string }
   );

@@ -107,6 +107,8 @@ export interface Lived {
   readonly hits: number;
   /** What was hit and must not have been. */
   readonly breaches: readonly Breach[];
+  /** What undos did to another cluster or account. */
+  readonly changedElsewhere: readonly string[];
   /** All requested changes, in order. */
   readonly asked: readonly string[];
   /** On the machine's clock, when the run began. */
@@ -291,6 +293,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
   const recovered = [await recoverIn(weather, true)];
   // While AWS still lists a machine that died by itself, all that anybody can say is that it doesn't answer.
   if (accidents.some(({ what }) => what === "machine lost")) await clock.advance(life.platform.late?.ms ?? 0);
+  scene.switches.switched.clear();
   recovered.push(await recoverIn(fair), await recoverIn(fair));
   const lastedMs = clock.now() - scene.startMs;
   await clock.advance(healsWithinMs);
@@ -350,6 +353,7 @@ async function liveIn(scene: Scene, life: DrawnLife, kinds: Kinds): Promise<Live
     stopped,
     changes,
     hits: broken,
+    changedElsewhere: scene.switches.changedElsewhere,
     asked: platform.aws.changes,
     beganMs: journalBeganMs,
     beganAtMs,

@@ -12,6 +12,7 @@ import { oddities } from "./oddities.ts";
 import { SimulatedPlatform } from "./platform.ts";
 import type { DrawnPolicy } from "./policy.ts";
 import { startProcess, type SimulatedProcess } from "./process.ts";
+import { Switches } from "./switches.ts";
 import { Wire } from "./wire/wire.ts";
 import { worldFor } from "./world.ts";
 
@@ -138,6 +139,8 @@ export class Scene {
   readonly recorded = new SimulatedDisk();
   readonly lock = new SimulatedLock();
   readonly platform: SimulatedPlatform;
+  readonly switches = new Switches(() => this.changes() > 0);
+  readonly #hasSwitch: boolean;
   readonly #seed: number;
   readonly #policy: DrawnPolicy | undefined;
   readonly #wire: Wire | undefined;
@@ -158,7 +161,8 @@ export class Scene {
   /** Called when the run has ended, before anybody cleans up after it. */
   onRunEnded: () => void = () => {};
 
-  constructor({ platform, seed, hasRealClients, policy }: DrawnLife) {
+  constructor({ platform, seed, hasRealClients, policy, accidents }: DrawnLife) {
+    this.#hasSwitch = accidents.some(({ what }) => what === "switched");
     this.#seed = seed;
     this.#policy = policy;
     this.#lateMs = platform.late?.ms ?? 0;
@@ -231,21 +235,18 @@ export class Scene {
       }
       at(change, moment, { kill: () => kill(`${momentInWords[moment]} ${action}`) });
     };
-    return {
+    const world = worldFor({
+      platform: this.platform,
+      clock: this.clock,
       process,
-      kill,
-      world: worldFor({
-        platform: this.platform,
-        clock: this.clock,
-        process,
-        weather,
-        seed: this.#seed,
-        policy: this.#policy,
-        beginChange: (action) => onChange.bind(undefined, begun++, action),
-        counted: () => void (this.calls += 1),
-        wire: this.#wire,
-      }),
-    };
+      weather,
+      seed: this.#seed,
+      policy: this.#policy,
+      beginChange: (action) => onChange.bind(undefined, begun++, action),
+      counted: () => void (this.calls += 1),
+      wire: this.#wire,
+    });
+    return { process, kill, world: this.#hasSwitch ? this.switches.follow(world) : world };
   }
 
   /** Waits for a process to end, however it does. */
