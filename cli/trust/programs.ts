@@ -5,10 +5,13 @@ import { ExpectedError, ignoreError, ownFolder } from "../../runner/core/index.t
 import {
   addressesIn,
   commandDigest,
+  commandFolder,
   inCluster,
   isLocalCode,
+  reachedScriptDigests,
   scriptDigests,
   settingsIn,
+  snapshotOf,
   unhashedAmong,
   unhashedScripts,
   type CommandSettings,
@@ -61,7 +64,7 @@ async function ofSetting(setting: Setting, environment: Environment): Promise<Pr
     return [
       {
         says: `${name}: ${commands.map((words) => shellWords(words)).join("; ")}`,
-        is: commandDigest(group),
+        is: withReachedScripts(commandDigest(group), commands, group.folder ?? ".", environment),
         unhashed: unhashedScripts(group),
       },
     ];
@@ -69,7 +72,13 @@ async function ofSetting(setting: Setting, environment: Environment): Promise<Pr
   if (isLocalCode(declared) && !setting.isDefault()) {
     const words = value as string[];
     // What it prints may be a token, so the agreement also covers where that can go.
-    const is = [name, commandDigest(words), addressesIn(environment).map((address) => address.value)];
+    const code = withReachedScripts(
+      commandDigest(words),
+      declared.is === "command" ? [words] : [],
+      commandFolder(words),
+      environment,
+    );
+    const is = [name, code, addressesIn(environment).map((address) => address.value)];
     return [{ says: `${name}: ${shellWords(words)}`, is, unhashed: unhashedScripts(words) }];
   }
   const text = String(value);
@@ -82,6 +91,17 @@ async function ofSetting(setting: Setting, environment: Environment): Promise<Pr
   if (declared.is !== "path") return [];
   if (declared.format === "kubeconfig") return ofKubeconfig(text, String(section["context"]));
   return declared.format === "ssh-config" && !isOwn(text) ? ofSshConfig(text) : [];
+}
+
+/** An approval is for a team, so its digest has nothing that differs between machines. An agreement is for this one. */
+function withReachedScripts(
+  digest: string,
+  commands: readonly (readonly string[])[],
+  folder: string,
+  environment: Environment,
+): unknown {
+  const scripts = commands.flatMap((words) => reachedScriptDigests({ words, folder }, snapshotOf(environment)));
+  return scripts.length === 0 ? digest : [digest, scripts];
 }
 
 /** Whether it may have any, now or later; reads no file. A lab has none but the commands that were added to it. */

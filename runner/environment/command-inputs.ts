@@ -14,10 +14,13 @@ export interface Invocation {
 export const maxInputBytes = 1024 * 1024;
 
 /** To these programs a file is only data, and may be the very file that a fault changes or removes. */
-export const fileTools =
+const fileTools =
   /^(?:cat|chmod|chown|cmp|cp|diff|git|[ef]?grep|install|ln|ls|mv|patch|rm|rsync|sed|stat|test|touch|truncate|\[)$/;
 
-export function isRecordedScript(path: string, snapshot: ConfigSnapshot): boolean {
+/** A snapshot, or another source of files by path. */
+export type Files = Pick<ConfigSnapshot, "get">;
+
+export function isRecordedScript(path: string, snapshot: Files): boolean {
   const bytes = snapshot.get(path);
   return bytes !== undefined && (isScriptName(path) || bytes.toString("latin1", 0, 2) === "#!");
 }
@@ -40,7 +43,7 @@ export function namedByCommand({ words, folder }: Invocation): string[] {
 }
 
 /** The files that a script may load or read, relative to itself or to the folder in which it runs. */
-export function namedByScript(script: string, folder: string, snapshot: ConfigSnapshot): string[] {
+export function namedByScript(script: string, folder: string, snapshot: Files): string[] {
   const extension = extname(script);
   const bytes = snapshot.get(script)!;
   const text = bytes.length > maxInputBytes ? "" : String(bytes);
@@ -53,6 +56,36 @@ export function namedByScript(script: string, folder: string, snapshot: ConfigSn
     for (const [, from, imported] of text.matchAll(/^[ \t]*from \.*([\w.]+) import (.*)/gm))
       names.push(...pathsIn(imported!).map((name) => `${from!.replaceAll(".", "/")}/${name}.py`));
   return [...new Set([dirname(script), folder])].flatMap((base) => names.map((name) => resolve(base, name)));
+}
+
+/** A file as one of a command's words names it. */
+interface Mention {
+  readonly path: string;
+  readonly index: number;
+  /** Where its name begins and ends in the word. */
+  readonly range: readonly [number, number];
+  readonly isInShellCode?: true;
+}
+
+/** The program of each command in a line of shell code, or the script that an interpreter gets. */
+const shellProgram =
+  /(?<=(?:^|[;&|(\n])\s*(?:(?:exec|\.|source|(?:ba|z)?sh|python3?|node|ruby|perl)\s+)?)[\w./@+-]+(?=$|[\s;&|)])/g;
+
+/** The recorded scripts that a command executes. */
+export function scriptsRunBy({ words, folder }: Invocation, snapshot: Files): Mention[] {
+  const scripts: Mention[] = [];
+  for (const [index, word] of words.entries()) {
+    const path = resolve(folder, word);
+    const bytes = snapshot.get(path);
+    if (!bytes && fileTools.test(basename(word))) break;
+    if (index === 0 ? bytes && word.includes("/") : isRecordedScript(path, snapshot))
+      scripts.push({ path, index, range: [0, word.length] });
+    else if (index > 0 && /^(?:ba|da|z)?sh$/.test(basename(words[0]!)) && /^-[a-z]*c$/.test(words[index - 1]!))
+      for (const { 0: name, index: at } of word.matchAll(shellProgram))
+        if (/[./]/.test(name) && isRecordedScript(resolve(folder, name), snapshot))
+          scripts.push({ path: resolve(folder, name), index, range: [at, at + name.length], isInShellCode: true });
+  }
+  return scripts;
 }
 
 /** For each snapshot, what its scripts name. A probe's command may run many times a second. */

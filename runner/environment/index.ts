@@ -86,6 +86,7 @@ export {
   savedSnapshot,
   snapshotOf,
 } from "./recorded-files.ts";
+export { compareStamps, reachedScriptDigests, stampSharedInputs } from "./reached-files.ts";
 export { displacedScript, replacedInputs, undoDigest, withRecordedScripts } from "./recorded-scripts.ts";
 export { denyProblems } from "./deny-entries.ts";
 export { maxFaultDurationMs, whyTooLong } from "./fault-minutes.ts";

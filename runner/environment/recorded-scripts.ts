@@ -10,47 +10,18 @@ import { quoted } from "../../scenarios/shell.ts";
 import { hashOf, isWritable, privateScript } from "../core/index.ts";
 import {
   contentInGit,
-  fileTools,
   isKubeconfig,
   isRecordedScript,
   maxInputBytes,
   namedByCommand,
   recordedInputs,
+  scriptsRunBy,
   type Invocation,
 } from "./command-inputs.ts";
 import { isScriptName, type CommandSettings } from "./command-settings.ts";
 import type { Environment } from "./environment.ts";
+import { reachedScriptDigests } from "./reached-files.ts";
 import { recordedKubeconfig, recordedPath, snapshotOf, unlessRefused } from "./recorded-files.ts";
-
-/** A file as one of a command's words names it. */
-interface Mention {
-  readonly path: string;
-  readonly index: number;
-  /** Where its name begins and ends in the word. */
-  readonly range: readonly [number, number];
-  readonly isInShellCode?: true;
-}
-
-/** The program of each command in a line of shell code, or the script that an interpreter gets. */
-const shellProgram =
-  /(?<=(?:^|[;&|(\n])\s*(?:(?:exec|\.|source|(?:ba|z)?sh|python3?|node|ruby|perl)\s+)?)[\w./@+-]+(?=$|[\s;&|)])/g;
-
-/** The recorded scripts that a command executes. */
-function scriptsRunBy({ words, folder }: Invocation, snapshot: ConfigSnapshot): Mention[] {
-  const scripts: Mention[] = [];
-  for (const [index, word] of words.entries()) {
-    const path = resolve(folder, word);
-    const bytes = snapshot.get(path);
-    if (!bytes && fileTools.test(basename(word))) break;
-    if (index === 0 ? bytes && word.includes("/") : isRecordedScript(path, snapshot))
-      scripts.push({ path, index, range: [0, word.length] });
-    else if (index > 0 && /^(?:ba|da|z)?sh$/.test(basename(words[0]!)) && /^-[a-z]*c$/.test(words[index - 1]!))
-      for (const { 0: name, index: at } of word.matchAll(shellProgram))
-        if (/[./]/.test(name) && isRecordedScript(resolve(folder, name), snapshot))
-          scripts.push({ path: resolve(folder, name), index, range: [at, at + name.length], isInShellCode: true });
-  }
-  return scripts;
-}
 
 /**
  * Whether a recorded data file now has other settings. A fault may change a file too, and its undo then needs that very
@@ -157,6 +128,8 @@ export async function displacedScript(
 /**
  * Identifies what undoes a command and verifies that: the words, the folder, and the scripts that they execute or may
  * load. It is the same in every checkout. Undefined without an undo, or if the environment wasn't read from a file.
+ *
+ * It has two parts, joined by a hyphen. Earlier versions recorded only the first, so compare with `startsWith`.
  */
 export function undoDigest(
   { undo, inForce = [], folder = "." }: CommandSettings,
@@ -167,11 +140,12 @@ export function undoDigest(
   const parts = [undo, inForce].map((words) => {
     const scripts = scriptsRunBy({ words, folder }, snapshot);
     return words.map((word, index) => {
-      // Version 0.4.0 kept no copy of a script behind `sh -c`, so its records would never match.
       const script = scripts.find((one) => one.index === index && !one.isInShellCode)?.path;
       if (script === undefined) return index === 0 ? basename(word) : word;
       return [script, ...neighboursUsedBy(script, snapshot).sort()].map((path) => hash("sha256", snapshot.get(path)!));
     });
   });
-  return hashOf([parts, relative(dirname(file), folder)]).slice(0, 16);
+  // This part adds the scripts behind `sh -c`, and those in other folders.
+  const reached = [undo, inForce].map((words) => reachedScriptDigests({ words, folder }, snapshot));
+  return [[parts, relative(dirname(file), folder)], reached].map((part) => hashOf(part).slice(0, 16)).join("-");
 }

@@ -12,12 +12,12 @@ export interface Aim {
   explainFailure(): Promise<string>;
 }
 
-export async function aimUndo({ platforms = [], destination }: Undo, own: World, clock: Clock): Promise<Aim> {
+export async function aimUndo({ platforms, destination }: Undo, own: World, clock: Clock): Promise<Aim> {
   const world = destination ? await aimedAt(own, destination) : own;
   return {
     world,
     async otherPlatform() {
-      const reasons = await provenOther(world, clock, platforms);
+      const reasons = await provenOther(world, clock, platforms?.(world.environment) ?? []);
       if (destination) reasons.push(...(await (await world.programs()).otherAccount()));
       // Commands to run by hand would go to the wrong platform too.
       return reasons.length === 0

@@ -31,11 +31,15 @@ export function destinationIn(record: UndoRecord): ProgramDestination | undefine
 }
 
 /** The platforms that the undo of such a fault may change. */
-export function platformsOf(kind: Fault): IdentifiedPart[] {
+export function platformsOf(kind: Fault, { reach }: Environment): IdentifiedPart[] {
   const { needs = [], permissions } = kind;
+  // A fault on a machine is undone through whatever reaches that machine.
+  const own = needs.includes("reach")
+    ? { aws: reach?.ssm !== undefined, kubernetes: reach?.kubernetes !== undefined }
+    : { aws: permissions.iam.length > 0, kubernetes: needs.includes("kubernetes") || kind.requirements !== undefined };
   const uses = {
-    aws: runsPrograms(kind) || permissions.iam.length > 0,
-    kubernetes: runsPrograms(kind) || needs.includes("kubernetes") || kind.requirements !== undefined,
+    aws: own.aws || runsPrograms(kind),
+    kubernetes: own.kubernetes || runsPrograms(kind),
     etcd: needs.includes("etcd"),
   };
   return (["aws", "kubernetes", "etcd"] as const).filter((part) => uses[part]);

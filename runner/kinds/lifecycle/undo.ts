@@ -1,5 +1,6 @@
 import { messageOf, pauseMs, withDeadline, type UndoRecord } from "../../core/index.ts";
-import type { ProgramDestination, IdentifiedPart } from "../../platform/index.ts";
+import type { Environment } from "../../environment/index.ts";
+import type { IdentifiedPart, ProgramDestination } from "../../platform/index.ts";
 import type { ByHandContext, FaultContext } from "../fault-context.ts";
 import { defaultUndoneBy, type Fault } from "../fault.ts";
 import { checkStep, defaultCheckMs, on, where } from "./check.ts";
@@ -35,7 +36,7 @@ export interface Undo {
   /** Whether `byHand` returns sentences instead of commands. */
   readonly isInWords?: boolean;
   /** The platforms whose identity is checked before each attempt. */
-  readonly platforms?: readonly IdentifiedPart[];
+  readonly platforms?: (environment: Environment) => readonly IdentifiedPart[];
   /** Where the fault's commands or plugin went. Records of earlier versions don't say. */
   readonly destination?: ProgramDestination | undefined;
 }
@@ -53,7 +54,7 @@ export function undoFromRecord(kind: Fault, record: UndoRecord): Undo | undefine
       kind.byHand?.(storedState(kind, record), { ...context, fault: String(record["fault"]) }) ??
       (kind.record ? [] : describeSteps(kind, record, context)),
     isInWords: !kind.byHand,
-    platforms: platformsOf(kind),
+    platforms: (environment) => platformsOf(kind, environment),
     destination: destinationIn(record),
   };
 }

@@ -90,10 +90,10 @@ const kubernetes: Readonly<Record<string, ReleasedLayout>> = {
 
 const machines: Readonly<Record<string, ReleasedLayout>> = {
   command: {
-    // Version 0.4.0 recorded no digest, but kept a copy of the scripts.
+    // Version 0.4.0 recorded no digest, but kept a copy of the scripts that its first part covers.
     upgradeRecord(record, original) {
       const command = original.commands?.[String(record["command"])];
-      const digest = command && undoDigest(command, original);
+      const digest = command && undoDigest(command, original)?.split("-")[0];
       return { ...(digest && { undoDigest: digest }), ...record };
     },
   },

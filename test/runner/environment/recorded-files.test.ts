@@ -139,6 +139,25 @@ describe("the files in an environment's snapshot", () => {
     assert.notEqual(await digest(), before);
   });
 
+  for (const [how, undo, edited] of [
+    ["behind sh -c", ["sh", "-c", "./on.sh db-1"], "on.sh"],
+    ["that another loads from a folder of its own", ["sh", "on.sh"], "lib/hosts.sh"],
+  ] as const)
+    it(`adds a script ${how} to an undo's digest, and keeps the part that earlier versions recorded`, async () => {
+      const digest = async (): Promise<string[]> => {
+        const commands = { one: { run: ["true"], undo, inForce: ["true"] } };
+        const file = put(folder, "env.json", JSON.stringify({ name: "staging", commands }));
+        const environment = await readEnvironment(file, { variables, mask: createMask() });
+        return undoDigest(environment.commands!["one"]!, environment)!.split("-");
+      };
+      put(folder, "on.sh", ". lib/hosts.sh");
+      put(folder, "lib/hosts.sh", "host=db-1");
+      const [earlier, added] = await digest();
+      put(folder, edited, "host=db-2");
+      const after = await digest();
+      assert.deepEqual([after[0] === earlier, after[1] === added], [true, false]);
+    });
+
   it("takes a renewed login from a kubeconfig, but not another server", async () => {
     const write = (server: string, token: string): string =>
       put(

@@ -6,9 +6,11 @@ import { advice, ExpectedError, messageOf, type Target } from "../../../core/ind
 import {
   commandFor,
   commandNamed,
+  compareStamps,
   displacedScript,
   replacedInputs,
   snapshotOf,
+  stampSharedInputs,
   takesTargets,
   undoDigest,
   type CommandSettings,
@@ -27,12 +29,12 @@ import { NeedsHuman, ownershipTagsFor, readLeft } from "../../../undoing/index.t
 import {
   checkEach,
   commandObjections,
+  destinationShape,
   isSameCommand,
   runCommand,
-  destinationShape,
-  withDestination,
   runUndo,
   textOf,
+  withDestination,
 } from "../running/commands.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { uncheckedCommand } from "./unchecked.ts";
@@ -47,8 +49,13 @@ const left = z.strictObject({
   undoDigest: z.string().optional(),
   timeoutMs: z.number(),
 });
-/** `marks` names what it holds while it is in force. It is empty until the injection begins. */
-const record = z.object({ ...left.shape, marks: z.record(z.string(), z.unknown()).optional() });
+const record = z.object({
+  ...left.shape,
+  /** What it holds while it is in force. It is empty until the injection begins. */
+  marks: z.record(z.string(), z.unknown()).optional(),
+  /** Stamps of the data files that its undo shares with it, and that it has left unchanged. */
+  inputs: z.record(z.string(), z.string()).optional(),
+});
 type State = z.output<typeof record>;
 
 /** Extra time on top of a command's own timeout. */
@@ -111,14 +118,20 @@ export default defineFault({
     const { marks: _marks, ...state } = context.state;
     const command = commandNamed({ kind: "fault", id: fault }, state.command, context.world.environment);
     const tags = ownershipTagsFor(fault, lastsMs, await withDestination(state, context), context);
-    await context.save({ ...state, marks: Object.fromEntries(heldBy(state, command).map((one) => [one, tags])) });
+    const marks = Object.fromEntries(heldBy(state, command).map((one) => [one, tags]));
+    await context.save({ ...state, marks });
     context.allMarked?.();
     const mark = { key: changeKey(run.id, fault), tags };
     const ids = context.targets.map(({ id }) => id);
+    const inFolder = (words: readonly string[] = []) => ({ words, folder: command.folder ?? "." });
+    const others = command.undo ? [command.undo, command.inForce].map((words) => inFolder(words)) : [];
+    const stamps = stampSharedInputs(inFolder(command.run), others, snapshotOf(context.world.environment));
     // Its children could break the target after the undo. Without an undo, one may be the server that it has restarted.
     await context.strike(ids, () =>
       runCommand(state.command, command, state.targets, mark, context, command.undo && "on-failure"),
     );
+    const { same: inputs } = compareStamps(stamps);
+    if (Object.keys(inputs).length > 0) await context.save({ ...state, marks, inputs });
   },
 
   isActive: async (_settings, context) =>
@@ -156,7 +169,7 @@ export default defineFault({
     const inputs = [{ ...check, words: command.undo }, check].map((one) =>
       replacedInputs(one, snapshotOf(world.environment)),
     );
-    const [replaced] = (await Promise.all(inputs)).flat();
+    const [replaced] = [...(await Promise.all(inputs)).flat(), ...compareStamps(context.state.inputs ?? {}).edited];
     const isBlind =
       (displaced || replaced) && !(await checkEach(client, command, targets, signal)).some(({ active }) => active);
     if (isBlind && replaced)
@@ -232,7 +245,6 @@ function heldBy({ command: name, targets }: State, { run, undo = run }: CommandS
 /**
  * The command, if it still undoes the fault as was recorded. A run's own snapshot is that record. Without it, as on
  * another machine or in a sweep, the command comes from a file that may have been edited since.
- * Changes to data files, to modules in other folders, or to scripts that `sh -c` starts are not noticed then.
  */
 function commandIfUnchanged(state: State, environment: Environment): CommandSettings | undefined {
   const { command: name, targets, undo, undoDigest: digest } = state;
@@ -240,7 +252,7 @@ function commandIfUnchanged(state: State, environment: Environment): CommandSett
   if (!command || snapshotOf(environment)?.loadedFrom !== undefined) return command;
   const isSame =
     isSameCommand(command.undo ? textOf(command.undo, targets) : "", undo) &&
-    (digest === undefined || digest === (undoDigest(command, environment) ?? digest));
+    (digest === undefined || (undoDigest(command, environment) ?? digest).startsWith(digest));
   return isSame ? command : undefined;
 }
 
