@@ -49,12 +49,18 @@ resource "local_file" "environment" {
   END
 }
 
+locals {
+  your_config = fileexists(pathexpand(var.aws_config_file)) ? file(pathexpand(var.aws_config_file)) : ""
+  # The copy also ends up in the state, so it must have no keys.
+  without_keys = replace(local.your_config, "/(?im)^.*aws_(access_key_id|secret_access_key|session_token|security_token).*$/", "")
+}
+
 # A profile and its source have to be in one file, so this is a copy of yours with one more profile.
 resource "local_sensitive_file" "aws_config" {
   filename        = "${path.module}/aws-config"
   file_permission = "0600"
   content         = <<-END
-    ${fileexists(pathexpand(var.aws_config_file)) ? file(pathexpand(var.aws_config_file)) : ""}
+    ${local.without_keys}
 
     [profile ${local.name}-role]
     role_arn = ${aws_iam_role.drills.arn}

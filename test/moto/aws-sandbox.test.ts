@@ -12,6 +12,7 @@ import { spreadGroups } from "./terraform/auto-scaling.ts";
 import { installedProviders, openTofuIn, providerSource } from "./terraform/opentofu.ts";
 
 const name = "firedrill-sandbox";
+const otherKey = "the-key-of-another-profile";
 
 /** A user with a profile for moto, and a copy of the example. */
 async function createUser({ aws, boto3 }: Moto) {
@@ -30,7 +31,12 @@ async function createUser({ aws, boto3 }: Moto) {
     UserName: "ada",
   });
   const keys = `aws_access_key_id = ${AccessKey["AccessKeyId"]}\naws_secret_access_key = ${AccessKey["SecretAccessKey"]}`;
-  put(home, ".aws/config", `[profile sandbox]\nregion = us-east-2\n${keys}\n`);
+  put(
+    home,
+    ".aws/config",
+    `[profile sandbox]\nregion = us-east-2\n[profile other]\naws_secret_access_key = ${otherKey}\n`,
+  );
+  put(home, ".aws/credentials", `[sandbox]\n${keys}\n`);
 
   const env = { ...variablesFor(home), AWS_ENDPOINT_URL: aws.endpoint };
   async function firedrill(...args: string[]): Promise<string> {
@@ -137,6 +143,7 @@ describe("the example of a first run on AWS", function () {
     assert.deepEqual(PolicyDocument, JSON.parse(await firedrill("permissions", "--only", "iam", "--json", ...url)));
 
     await spreadGroups(boto3);
+    for (const file of ["aws-config", "terraform.tfstate"]) assert.ok(!textAt(folder, file).includes(otherKey), file);
     const subnets = await subnetsOfGroup(boto3);
     assert.match(await firedrill("doctor", ...url), / 0 missing/);
     assert.match(await firedrill("plan", ...url), /eu-west-1[abc]/);
