@@ -318,7 +318,7 @@ describe("fis-experiment with AWS's scenario of a power interruption", () => {
     [
       "asks a load balancer to opt in",
       { launches, shift: whole.shift },
-      { optIn },
+      { optIn: { tags: { drills: "allowed" } } },
       /load balancer front, without the opt-in/,
     ],
     [
