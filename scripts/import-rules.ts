@@ -29,6 +29,8 @@ const SHARED_WITH_REPORTS = [
   // The format of the ids of fault steps and of workloads.
   "runner/core/fault-step.ts",
   "runner/core/workload-ref.ts",
+  // How far `firedrill stop` reaches.
+  "runner/environment/lock-places.ts",
 ];
 
 /** The product's folders: which of our other folders each may import, and why no others. */

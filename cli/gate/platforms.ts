@@ -3,7 +3,7 @@ import type { GateDrill } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { platformKey } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
-import { localLockName } from "../../runner/recovery/index.ts";
+import { lockIdentities } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import type { Suite, SuitePlatform } from "../../scenarios/suite.ts";
 import type { Platform, Platforms } from "../campaign/host.ts";
@@ -84,12 +84,7 @@ function refuseOneTwice(platforms: Platforms): void {
   const seen = new Map<string, string>();
   for (const [key, { environment }] of platforms) {
     const name = key ?? "the one on the command line";
-    const lock =
-      environment.lock?.file ??
-      (environment.lock?.lease
-        ? JSON.stringify([environment.lock.lease, environment.kubernetes?.context])
-        : localLockName(environment));
-    for (const same of [platformKey(environment), lock]) {
+    for (const same of [platformKey(environment), ...lockIdentities(environment)]) {
       const other = seen.get(same);
       if (other !== undefined && other !== name)
         throw new ExpectedError(

@@ -2,11 +2,10 @@ import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { Document, isMap, type Scalar } from "yaml";
 import { exitCodes, ExpectedError, listed, privateFile, privateFolder } from "../../runner/core/index.ts";
-import { readEnvironment } from "../../runner/environment/index.ts";
+import { hasLocalLock, readEnvironment, sharedLockLine } from "../../runner/environment/index.ts";
 import { laidOut } from "../../scenarios/layout.ts";
 import { fittingDrills, type FittingDrill } from "../drills/fitting-drills.ts";
 import { usualEnvironmentFile, type OptionsOf } from "../options.ts";
-import { sharedLockLine } from "../platform/shared-lock.ts";
 import { optionWords, shellWords } from "../terminal/arguments.ts";
 import { mask, print, visibleLines } from "../terminal/output.ts";
 import { agree } from "../trust/agreements.ts";
@@ -166,6 +165,7 @@ function environmentText(environment: WrittenEnvironment): string {
   }
   document.commentBefore =
     " Written by firedrill init. To look up a key, such as limits: firedrill explain environment.limits";
-  document.comment = ` For CI and colleagues, share the lock through a store, a Lease or a host, such as:\n ${sharedLockLine(environment)}`;
+  if (hasLocalLock(environment))
+    document.comment = ` For CI and colleagues, share the lock through a store or a host, such as:\n ${sharedLockLine(environment)}`;
   return laidOut(document);
 }

@@ -8,7 +8,7 @@ import {
   realClock,
   reasonsOf,
 } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
+import { usesDefaultLock, type Environment } from "../../runner/environment/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
 import {
   eventRightsIn,
@@ -33,7 +33,7 @@ import {
   visibleNamespaces,
   type World,
 } from "../../runner/platform/index.ts";
-import { checkLockAccess } from "../../runner/recovery/index.ts";
+import { checkLockAccess, lockOfHost, storedLockNames } from "../../runner/recovery/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { drillsFor, fittingDrills } from "../drills/fitting-drills.ts";
 import { requireEnvironment } from "../platform/environment-file.ts";
@@ -119,12 +119,13 @@ async function checkRunStore({ stores: { shared }, environment }: World): Promis
   }
 }
 
-/** Two permissions, if the lock is in a store: to read it, and to write it. */
+/** Two permissions, if the lock is in a store or on a host: to read it, and to write it. */
 async function checkStore({ stores, environment }: World): Promise<{ checked: number; missing: string[] }> {
-  const store = environment.lock ? stores.lockHost : stores.shared;
+  const store = stores.lockHost ?? (environment.lock ? undefined : stores.shared);
   if (!store) return { checked: 0, missing: [] };
   try {
-    await checkLockAccess(store, environment.name, realClock);
+    for (const name of usesDefaultLock(environment) ? [lockOfHost] : storedLockNames(environment))
+      await checkLockAccess(store, name, realClock);
     return { checked: 2, missing: [] };
   } catch (error) {
     if (error instanceof StoreUnavailable) return { checked: 2, missing: [error.message] };

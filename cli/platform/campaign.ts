@@ -1,6 +1,6 @@
 import { recoveryWords } from "../../reports/words/left-runs.ts";
 import { realClock } from "../../runner/core/index.ts";
-import { platformKey, storeBucket, type Environment } from "../../runner/environment/index.ts";
+import { hasSharedLock, platformKey, storeBucket, type Environment } from "../../runner/environment/index.ts";
 import { requireVerifiedTls } from "../../runner/planning/index.ts";
 import { lockStore, takeCampaignLock, type CampaignKind, type CampaignLock } from "../../runner/recovery/index.ts";
 import { steppedInto } from "../inside.ts";
@@ -87,8 +87,8 @@ export async function lockForCampaign(
 }
 
 function isLockOnNetwork(environment: Environment): boolean {
-  const { lock } = environment;
-  return lock ? lock.file === undefined : storeBucket(environment) !== undefined;
+  const { lock, store } = environment;
+  return hasSharedLock(environment) && (lock !== undefined || !store || storeBucket(environment) !== undefined);
 }
 
 /** A campaign stays outside a lab's network, which only its runs enter. */

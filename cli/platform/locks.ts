@@ -3,9 +3,12 @@ import { stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { ignoreError, realClock } from "../../runner/core/index.ts";
-import { platformKey, type Environment } from "../../runner/environment/index.ts";
+import { hasLocalLock, platformKey, type Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
+  allOf,
+  holdersOf,
+  oneForEachRun,
   isOver,
   leftBy,
   isBetweenRuns,
@@ -65,7 +68,7 @@ export async function locksAndHolds(options: NamedPlatform) {
   if (options.env !== undefined || options.lab !== undefined) return found;
   try {
     const environment = await defaultEnvironment("lock");
-    if (!environment?.lock && !environment?.store) return found;
+    if (!environment || hasLocalLock(environment)) return found;
     const shared = await read({ env: usualEnvironmentFile });
     return {
       ...found,
@@ -93,8 +96,8 @@ export async function heldLocks(stores: readonly LockStore[]): Promise<{ store: 
 }
 
 export async function recordsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; record: LockRecord }[]> {
-  const read = await Promise.all(stores.map(async (store) => ({ store, record: await store.read() })));
-  return read.flatMap(({ store, record }) => (record && hasHolder(record) ? [{ store, record }] : []));
+  const held = await Promise.all(stores.map((store) => holdersOf(store, realClock)));
+  return oneForEachRun(held.flat().filter(({ record }) => hasHolder(record)));
 }
 
 /** A campaign that died between two runs has left nothing. */
@@ -130,9 +133,16 @@ export async function leftHere(
   return [...(await leftRuns(out)), ...orphans].filter((run) => run.open.length > 0 && isHere(run));
 }
 
-export async function holdsIn(stores: readonly LockStore[]): Promise<{ store: LockStore; hold: Hold }[]> {
+/** A hold that was set in several of this machine's locks counts once. */
+export async function holdsIn(
+  stores: readonly LockStore[],
+): Promise<{ store: Pick<LockStore, "hold" | "where">; hold: Hold }[]> {
   const read = await Promise.all(stores.map(async (store) => ({ store, hold: await store.hold.read() })));
-  return read.flatMap(({ store, hold }) => (hold ? [{ store, hold }] : []));
+  const held = read.flatMap(({ store, hold }) => (hold ? [{ store, hold }] : []));
+  return [...Map.groupBy(held, ({ hold }) => JSON.stringify(hold)).values()].map((same) => ({
+    store: { where: same[0]!.store.where, hold: allOf(() => same.map(({ store }) => store.hold)) },
+    hold: same[0]!.hold,
+  }));
 }
 
 /** Probe results are written every second or so: if a run is silent for this long, it or its machine is dead. */

@@ -2,7 +2,7 @@ import { basename, join, resolve } from "node:path";
 import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/left-runs.ts";
 import { exitCodes, ExpectedError, messageOf, notOurs, realClock, Refused } from "../../runner/core/index.ts";
-import { differenceOf, snapshotOf } from "../../runner/environment/index.ts";
+import { differenceOf, lockHost, lockLeases, snapshotOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
   findCopy,
@@ -227,7 +227,7 @@ async function closeRun(run: LeftRun, isOwn: boolean, named: NamedPlatform | und
   // The journal says how to reach the lock, and the journal may have come with a checkout.
   const mayReach =
     isOwn &&
-    (!(recorded.lock?.lease ?? recorded.lock?.ssh) ||
+    ((lockLeases(recorded).length === 0 && !lockHost(recorded)) ||
       isOwnRecord(run.folder) ||
       (await programsOf(recorded)).length === 0);
   const id = run.started.run;

@@ -31,12 +31,8 @@ function todoFor(left: LeftRun | NotBegun, underWay: boolean, name: string, out:
   return slotWords.leftNothing(name, out);
 }
 
-/**
- * Whether it holds the lock and is alive on this machine. A lock in the cluster reveals nothing that the journal
- * doesn't.
- */
+/** Whether it holds the lock and is alive on this machine. */
 async function isUnderWay(run: string, environment: Environment): Promise<boolean> {
-  if (environment.lock?.lease) return false;
   return withWorld(environment, async (world) => {
     const store = lockStore(environment, world, realClock);
     const held = await (localLockOf(store) ?? store).read();

@@ -1,7 +1,15 @@
 import { recoveryWords } from "../../reports/words/left-runs.ts";
 import { lockWords, type LockState } from "../../reports/words/status.ts";
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
-import { breakLock, endsAt, holdText, isOver, type LockRecord, type LockStore } from "../../runner/recovery/index.ts";
+import {
+  allPlacesOf,
+  breakLock,
+  endsAt,
+  holdText,
+  isOver,
+  type LockRecord,
+  type LockStore,
+} from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
 import { heldLocks, lives, locksAndHolds, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
@@ -39,6 +47,8 @@ async function breakLockOf(run: string, stores: readonly LockStore[]): Promise<n
   }
   const { where } = one.store;
   await breakLock(one.store, run, realClock, recoveryWords);
+  for (const place of stores.flatMap(allPlacesOf).filter((other) => other !== one.store))
+    if ((await place.read())?.run === run) await breakLock(place, run, realClock, recoveryWords);
   print(lockWords.broken(one.record, where));
   return exitCodes.held;
 }

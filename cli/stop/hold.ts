@@ -1,9 +1,11 @@
 import { existsSync } from "node:fs";
 import { stopWords } from "../../reports/words/stop.ts";
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
+import { hasSharedLock, sharedLockLine, type Environment } from "../../runner/environment/index.ts";
 import {
   addHold,
+  allPlacesOf,
+  holdersOf,
   holdOnFile,
   holdText,
   isCounterpart,
@@ -18,12 +20,11 @@ import {
 import { usualEnvironmentFile } from "../options.ts";
 import { defaultEnvironment } from "../platform/default-environment.ts";
 import { heldLocks, holdsIn, recordsIn, withLockOf } from "../platform/locks.ts";
-import { sharedLockLine } from "../platform/shared-lock.ts";
 import { userAtHost } from "../who-runs.ts";
 import { type NamedPlatform } from "../terminal/arguments.ts";
 import { mask, print, warn } from "../terminal/output.ts";
 import { earlierLocks, tryEnvironment } from "./started-from.ts";
-import { announceChoice, stop, stopEarlier, worstOf } from "./stop.ts";
+import { announceChoice, stop, stopAll, stopEarlier, worstOf } from "./stop.ts";
 
 /** Stops the current run in an environment and blocks new ones. Returns the same exit codes as `firedrill stop`. */
 export async function holdCommand(reason: string, options: NamedPlatform): Promise<number> {
@@ -85,7 +86,7 @@ function onHoldText(hold: Hold): string {
 async function holdAndStop(reason: string, store: LockStore, environment: Environment | undefined): Promise<number> {
   const stoppedHere = await stopHereIfDown(store);
   const own = holdBy(reason);
-  const all = separate(await addHold(store.hold, own).catch(notOnHold));
+  const all = separate(await addHold(store.hold, own).catch((error: unknown) => holdOnlyHere(store, own, error)));
   const earlier = joined(all.filter(({ since }) => since !== own.since));
   if (!all.some(({ since }) => since === own.since))
     throw new ExpectedError(
@@ -93,13 +94,9 @@ async function holdAndStop(reason: string, store: LockStore, environment: Enviro
     );
   print(onHoldText(own));
   if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
-  if (!environment?.lock?.lease && !localLockOf(store)) print(howFarItHolds(store, environment));
-  const record = await store.read();
-  if (!record) return stoppedHere ?? exitCodes.held;
-  const exitCode = await stop({ store, record });
-  // A run of an earlier version deletes its Lease, with all that is in it.
-  if (environment?.lock?.lease) await store.hold.change((now) => now ?? joined(all.filter((one) => !one.isInherited)));
-  return exitCode;
+  if (!environment || !hasSharedLock(environment)) print(howFarItHolds(store, environment));
+  const held = await holdersOf(store, realClock);
+  return held.length > 0 ? stopAll(held) : (stoppedHere ?? exitCodes.held);
 }
 
 /** A run on this machine doesn't wait for a store that is down. @returns the exit code, if there was such a run */
@@ -107,6 +104,17 @@ async function stopHereIfDown(store: LockStore): Promise<number | undefined> {
   const local = localLockOf(store);
   const [here] = local ? await heldLocks([local]) : [];
   return here && !(await isResponsive(store, realClock)) ? stop(here) : undefined;
+}
+
+/** An incident may have taken down the platform that keeps the lock. This machine at least must start nothing. */
+async function holdOnlyHere(store: LockStore, own: Hold, error: unknown): Promise<never> {
+  const local = localLockOf(store);
+  if (local && allPlacesOf(store).some(({ isOnPlatform }) => isOnPlatform)) {
+    await addHold(local.hold, own).catch(notOnHold);
+    print(onHoldText(own));
+    warn("the hold may only apply to this machine; to hold the others, repeat this command once the platform answers");
+  }
+  return notOnHold(error);
 }
 
 function notOnHold(error: unknown): never {

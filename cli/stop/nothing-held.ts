@@ -2,8 +2,8 @@ import { hostname } from "node:os";
 import { statusWords } from "../../reports/words/status.ts";
 import { stopWords } from "../../reports/words/stop.ts";
 import { exitCodes, ExpectedError } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
-import { findMarks, hasLocalLock, type LockStore } from "../../runner/recovery/index.ts";
+import { hasSharedLock, type Environment } from "../../runner/environment/index.ts";
+import { findMarks, type LockStore } from "../../runner/recovery/index.ts";
 import { withWorld } from "../platform/connect.ts";
 import { print, warn } from "../terminal/output.ts";
 
@@ -22,7 +22,7 @@ export async function nothingHeld(
     return exitCodes.inconclusive;
   }
   // No other machine reaches a lab. A lock file may be on a disk that only this one has.
-  if (environment && !environment.enter && (hasLocalLock(environment) || environment.lock?.file !== undefined))
+  if (environment && !environment.enter && !hasSharedLock(environment))
     return reportMarks(environment, isNamed ? exitCodes.inconclusive : exitCodes.held);
   print(stopWords.nothingRuns(stores.map(({ where }) => where)));
   if (!environment) print(stopWords.onlyThisMachine);

@@ -1,12 +1,13 @@
 // An environment file says where its lock is now. A run keeps the lock that it began with, so after the file has been
 // edited or deleted, only this machine's records lead to it.
 import { basename, resolve } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import {
   idsOf,
   isLocal,
-  localLockName,
+  lockIdentities,
   locksOfMachine,
   savedSnapshots,
   type LockRecord,
@@ -64,19 +65,19 @@ export async function earlierLocks({ file, current, run }: Search): Promise<Earl
     });
   }
   // A campaign between two runs has no run's snapshot, and neither has a run that is still planning.
+  const runs = new Set<string>();
   for (const store of locksOfMachine(process.env, realClock)) {
-    if (known.some((one) => store.where.endsWith(localLockName(one)))) continue;
+    if (known.flatMap(lockIdentities).some((name) => store.where.endsWith(name))) continue;
     const record = await readOrWarn(store);
-    if (record && (record.file === path || isNamed(idsOf(record))))
-      locks.push({ isOwnHolder: () => true, withStore: (work) => work(store) });
+    if (!record || runs.has(record.run) || (record.file !== path && !isNamed(idsOf(record)))) continue;
+    runs.add(record.run);
+    locks.push({ isOwnHolder: () => true, withStore: (work) => work(store) });
   }
   return locks;
 }
 
 function isSameLock(one: Environment, other: Environment): boolean {
-  const placeOf = (environment: Environment): string =>
-    JSON.stringify([localLockName(environment), environment.lock?.lease, environment.lock?.file]);
-  return placeOf(one) === placeOf(other);
+  return isDeepStrictEqual(lockIdentities(one), lockIdentities(other));
 }
 
 /** Another environment's damaged lock must not keep this one from being stopped. */

@@ -11,6 +11,9 @@ import {
   currentFolder,
   freeDeadLock,
   openFaults,
+  holdersOf,
+  oneForEachRun,
+  type Held,
   idsOf,
   isBetweenRuns,
   isCounterpart,
@@ -38,11 +41,6 @@ import { earlierLocks, tryEnvironment, type EarlierLock } from "./started-from.t
 
 type StopOptions = OptionsOf<typeof declared>;
 
-interface Held {
-  readonly store: LockStore;
-  readonly record: LockRecord;
-}
-
 /**
  * The emergency stop: ends the current run and the campaign that it is part of, and waits until everything is undone,
  * or undoes what a dead run left.
@@ -57,10 +55,12 @@ export async function stopCommand(options: StopOptions, isNamed = true): Promise
     chosen && (await stopEarlier(await earlierLocks({ file: chosen.file, current: chosen.environment }), run));
   if (earlier !== undefined && run !== undefined) return earlier;
   return withLockOf(chosen, async (stores, environment) => {
-    const all = (await Promise.all(stores.map(readLock))).flat();
+    const all = oneForEachRun((await Promise.all(stores.map(readLock))).flat());
     const held = all.filter((one) => isMeant(one, run));
+    // Runs on different platforms of one environment may be under way at once.
+    if (held.length > 0 && chosen) return worstOf([earlier ?? exitCodes.held, await stopAll(held, run)]);
     if (held.length > 0) {
-      const one = chosen || run !== undefined ? theOneMeant(held, await ownRuns()) : await announceChoice(held);
+      const one = run !== undefined ? theOneMeant(held, await ownRuns()) : await announceChoice(held);
       return worstOf([earlier ?? exitCodes.held, await stop(one, run)]);
     }
     if (earlier !== undefined) return earlier;
@@ -110,6 +110,10 @@ export async function stopEarlier(locks: readonly EarlierLock[], run?: string): 
   return codes.length > 0 ? worstOf(codes) : undefined;
 }
 
+export async function stopAll(held: readonly Held[], only?: string): Promise<number> {
+  return worstOf(await Promise.all(held.map((one) => stop(one, only))));
+}
+
 /** For the exit codes of `stop`, a higher one is worse. */
 export const worstOf = (codes: readonly number[]): number => Math.max(...codes);
 
@@ -137,11 +141,12 @@ async function readLock(store: LockStore): Promise<Held[]> {
   const others = store.others?.();
   if (others) warn(others.says);
   try {
-    const record = await store.read();
     // A campaign that looks dead may only be asleep, and still needs the request.
-    return record && namesIn(record).length > 0 ? [{ store, record }] : here;
+    const held = (await holdersOf(store, realClock)).filter(({ record }) => namesIn(record).length > 0);
+    return held.length > 0 ? held : here;
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
+    if (here.length > 0) return here;
     throw new ExpectedError(stopWords.unreadable(error.message, false), exitCodes.inconclusive, { cause: error });
   }
 }

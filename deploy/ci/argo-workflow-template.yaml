@@ -3,9 +3,9 @@
 # An Argo workflow template: runs a suite of drills that is mounted from a ConfigMap, with an environment file beside it. The image is
 # that of deploy/Dockerfile, which has no shell.
 #
-# The journal is on an emptyDir, and is lost with the pod. So the environment file needs `lock.lease` and `watchdog.job`, or a
+# The journal is on an emptyDir, and is lost with the pod. So the environment file needs `watchdog.job`, or a
 # killed pod leaves its faults in force, and a webhook under `notify`, which gets the receipts. sweep-cron-job.yaml covers lost pods too.
-# Workflows take turns through the mutex; other jobs through that Lease, or `store:`, and lock-timeout.
+# Workflows take turns through the mutex; other jobs through the lock and lock-timeout.
 # Approvals go into the ConfigMap, with `requireApproval.folder: .` in the environment file.
 apiVersion: argoproj.io/v1alpha1
 kind: WorkflowTemplate

@@ -4,8 +4,8 @@
 # deploy/Dockerfile, which has no shell: the last step reports the exit code.
 #
 # A cancel deletes the pod, which leaves 30 s to undo, and runs no later step; keep-pod-on-cancel and a step's timeout leave no time.
-# So the environment file needs `lock.lease` and `watchdog.job`, or apply sweep-cron-job.yaml.
-# Tekton has no queue: runs take turns through that Lease, or `store:`, and lock-timeout.
+# So the environment file needs `watchdog.job`, or apply sweep-cron-job.yaml.
+# Tekton has no queue: runs take turns through the lock and lock-timeout.
 # This task doesn't fetch: the one that clones must fetch the protected branch each time.
 apiVersion: tekton.dev/v1
 kind: Task

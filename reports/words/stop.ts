@@ -1,4 +1,5 @@
 import { advice } from "../../runner/core/advice.ts";
+import { hasLocalLock, hasSharedLock, type LockSettings } from "../../runner/environment/lock-places.ts";
 import type { EntryBodies } from "../../runner/journal/index.ts";
 import type { LockRecord, MarkedFault, Waiter } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
@@ -9,18 +10,13 @@ export function holderName({ run, campaign }: Pick<LockRecord, "run" | "campaign
   return `${campaign.run === run ? "" : `run ${run} of `}${campaign.kind} ${campaign.run}`;
 }
 
-type LockSettings = Pick<EntryBodies["run.started"]["environment"], "lock" | "store">;
-
-/** A lock file may or may not be on a shared disk. */
-const isShared = ({ lock, store }: LockSettings): boolean => (lock ? lock.file === undefined : store !== undefined);
-
 /** Where `firedrill stop` reaches a run on `host`. */
 export function whereStopWorks(environment: LockSettings, host: string): string {
-  return isShared(environment) ? "from any machine" : `on ${host}`;
+  return hasSharedLock(environment) ? "from any machine" : `on ${host}`;
 }
 
 export function howToStop(run: string, environment: LockSettings, host = "its machine"): string {
-  const env = (environment.lock ?? environment.store) === undefined ? [] : ["--env", "<file>"];
+  const env = hasLocalLock(environment) ? [] : ["--env", "<file>"];
   return `To stop it, ${whereStopWorks(environment, host)}: ${advice("stop", "--run", run, ...env)}`;
 }
 

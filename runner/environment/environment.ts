@@ -37,7 +37,7 @@ export const environmentSchema = z
     protected: z
       .boolean()
       .default(false)
-      .describe("Refuses drills that do more than observe, unless you give its name: `--allow-protected <name>`")
+      .describe("Refuses drills that do more than observe, unless you give its name: `--allow-protected <name>`. Their lock must be shared, and their faults end as soon as an SLO is lost")
       .register(keys, { is: "plain" }),
     requireApproval: approvalSchema
       .optional()
@@ -238,11 +238,11 @@ export const environmentSchema = z
               )
               .register(keys, { is: "plain" }),
           })
-          .describe("A Job in this cluster. It needs `lock.lease`, which tells it that the run is alive"),
+          .describe("A Job in this cluster. The lock must be a Lease, which tells it that the run is alive"),
       })
       .optional()
       .describe("Where the watchdog runs; by default in a separate process on this machine")
-      .register(keys, { personal: true }),
+      .register(keys, { personal: true, undo: true }),
     signingKey: optionalText
       .describe(
         "An SSH key for signing finished journals: a private key without a passphrase, or a public key whose private key is in `ssh-agent`",
@@ -274,7 +274,7 @@ export const environmentSchema = z
       })
       .optional()
       .describe(
-        "What keeps a second run out: `file`, `lease` or `ssh`; by default the `store`, or else a file on this machine",
+        "What keeps a second run out: `file`, `lease` or `ssh`; by default the `store`, or else the platform itself: Leases in Kubernetes, a key in etcd, a file on one of `machines`",
       )
       .register(keys, { personal: true }),
     // The start time (field 22 of /proc/<pid>/stat) distinguishes this process from a later one with the same pid.

@@ -70,6 +70,18 @@ export {
   type EnvironmentPart,
 } from "./environment.ts";
 export { allowsLoss, etcdHistory, howToAllowLoss } from "./loss-settings.ts";
+export {
+  hasLocalLock,
+  hasLockInEtcd,
+  hasSharedLock,
+  lockHost,
+  lockLeases,
+  platformIdentities,
+  sharedLockLine,
+  usesDefaultLock,
+  type LeasePlace,
+  type LockSettings,
+} from "./lock-places.ts";
 export { type GrafanaSettings, type NotifySettings, type Occasion, type TelemetrySettings } from "./notify-settings.ts";
 export { approvalRule, outOfReachSchema, wallProbeName, wallsOf, type WallSide } from "./policy-settings.ts";
 export { parsePostgresUrl, postgresHosts, type PostgresAddress, type PostgresSettings } from "./postgres-settings.ts";

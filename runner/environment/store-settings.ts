@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { awsSchema } from "./aws-settings.ts";
 import { keys, optionalText } from "./keys.ts";
+import { defaultLockFolder } from "./lock-places.ts";
 
 const bucketUrl = /^s3:\/\/([a-z\d][a-z\d.-]{1,61}[a-z\d])((?:\/(?!\.\.?(?:\/|$))[\w.=+@-]+)*)\/?$/;
 
@@ -54,7 +55,7 @@ export const sshLockSchema = z.strictObject({
   folder: z
     .string()
     .regex(/^\//, { error: "give an absolute path" })
-    .default("/var/lib/firedrill")
+    .default(defaultLockFolder)
     .describe("The folder on that host. Users without passwordless `sudo` there need it to be writable for their group")
     .register(keys, { is: "plain" }),
   user: optionalText

@@ -1,6 +1,6 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, messageOf, type Grantor, type Inventory, type Plan } from "../core/index.ts";
-import { allowsLoss } from "../environment/index.ts";
+import { allowsLoss, lockLeases } from "../environment/index.ts";
 import { conditionalFor, type EtcdFaultRight, type Kinds, type EtcdProbeRight } from "../kinds/index.ts";
 import {
   compactionDamage,
@@ -134,7 +134,7 @@ export async function notGranted(
   const limitedTo = needed.rbac.length > 0 ? await visibleNamespaces(world) : undefined;
   const rights = limitedTo ? rightsOf([scenario], kinds, { start: true, environment, plan, limitedTo }) : needed;
   const diagnosis = await examine(rights, world, instancesFor);
-  const isDeaf = environment.watchdog?.job && !(environment.lock?.lease && environment.kubernetes);
+  const isDeaf = environment.watchdog?.job && !(environment.kubernetes && lockLeases(environment).length > 0);
   return {
     says: [...shortcomings(diagnosis), ...(isDeaf ? [watchdogNeedsLease] : [])],
     deniedBy: diagnosis.deniedBy,

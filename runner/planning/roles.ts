@@ -1,3 +1,4 @@
+import { lockLeases, type LockSettings } from "../environment/index.ts";
 import { clusterRules, inNamespaces, type RbacRule } from "../kinds/index.ts";
 
 export interface ScopedRule {
@@ -62,26 +63,27 @@ const watchdogRules: readonly RbacRule[] = [
 /** Lets a sweep find the Secrets that watchdogs left. */
 const sweepRule = inNamespaces("", ["secrets"], ["list"]);
 
-interface HarnessPlaces {
-  readonly lock?: { readonly lease?: { readonly namespace: string } | undefined } | undefined;
-  readonly watchdog?: { readonly job?: { readonly namespace: string } | undefined } | undefined;
-}
-
 /**
  * Adds what the harness needs for itself, whatever the drill: for its lock, for its watchdog, and to identify the
  * cluster.
  *
  * @param looks include optional permissions
  */
-export function addHarnessRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces, looks = true): void {
+export function addHarnessRules(rules: RuleSet, environment: LockSettings, looks = true): void {
+  const { watchdog } = environment;
   for (const rule of clusterRules) rules.add(rule, undefined);
-  addStartRules(rules, { lock, watchdog });
+  addStartRules(rules, environment);
   if (watchdog?.job && looks) rules.add(sweepRule, [watchdog.job.namespace]);
 }
 
+function addLockRules(rules: RuleSet, environment: LockSettings): void {
+  for (const { namespace } of lockLeases(environment)) rules.add(lockRule, [namespace]);
+}
+
 /** The subset that a run can't start without. */
-export function addStartRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces): void {
-  if (lock?.lease) rules.add(lockRule, [lock.lease.namespace]);
+export function addStartRules(rules: RuleSet, environment: LockSettings): void {
+  const { watchdog } = environment;
+  addLockRules(rules, environment);
   if (watchdog?.job) for (const rule of watchdogRules) rules.add(rule, [watchdog.job.namespace]);
 }
 
@@ -89,8 +91,10 @@ export function addStartRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces)
  * Adds what a watchdog needs for itself: to know the cluster, to watch the lock, and to use the Secret that a run made
  * for it.
  */
-export function addWatchdogRules(rules: RuleSet, { lock, watchdog }: HarnessPlaces): void {
-  addHarnessRules(rules, { lock });
+export function addWatchdogRules(rules: RuleSet, environment: LockSettings): void {
+  const { watchdog } = environment;
+  for (const rule of clusterRules) rules.add(rule, undefined);
+  addLockRules(rules, environment);
   if (watchdog?.job) rules.add(inNamespaces("", ["secrets"], ["delete", "get", "patch"]), [watchdog.job.namespace]);
 }
 

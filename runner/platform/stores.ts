@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { storeBucket, type Environment, type StoreBucket } from "../environment/index.ts";
+import { lockHost, storeBucket, type Environment, type StoreBucket } from "../environment/index.ts";
 import type { SharedStore, Store } from "./store.ts";
 
 type Client = Omit<Store, "where"> & { close?(): unknown };
@@ -40,14 +40,15 @@ export function connectStores(environment: Environment, drivers: Drivers) {
       list: (prefix, page, signal) => call(signal, (client, either) => client.list(prefix, page, either)),
     };
   };
-  const { store, lock: { ssh } = {} } = environment;
+  const { store } = environment;
+  const ssh = lockHost(environment);
   const bucket = storeBucket(environment);
   const folder = !bucket && typeof store === "string" ? resolve(store) : undefined;
   const inFolder = folder === undefined ? undefined : shared(folder, () => drivers.folder(folder));
   return {
     /** That of `store`. */
     shared: bucket ? shared(bucket.url, () => drivers.s3(bucket)) : inFolder,
-    /** That of `lock.ssh`. */
+    /** That on the host that keeps the lock. */
     lockHost: ssh && lazy(`${ssh.host}:${resolve(ssh.folder)}`, () => drivers.ssh(ssh)).store,
     async close(): Promise<void> {
       closed.abort(new Error("it has not answered"));

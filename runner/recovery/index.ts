@@ -3,11 +3,12 @@
  * that keeps a second run out.
  */
 export { fileStore } from "./lock/file-store.ts";
-export { addHold, holdText, joined, releaseHolds, separate, type Hold } from "./lock/hold.ts";
+export { addHold, allOf, holdText, joined, releaseHolds, separate, type Hold } from "./lock/hold.ts";
 export { holdOnFile, locksOfMachine } from "./lock/machine-store.ts";
-export { hasLocalLock, isCounterpart, localLockName, lockStore } from "./lock/lock-store.ts";
-export { checkLockAccess, lockKeys, objectLockStore } from "./lock/object-store.ts";
-export { freeDeadLock, isResponsive, localLockOf, takeCampaignLock, takeLock } from "./lock/shared-lock.ts";
+export { isCounterpart, localLockName, lockIdentities, lockOfHost, lockStore } from "./lock/lock-store.ts";
+export { checkLockAccess, lockKeys, objectLockStore, storedLockNames } from "./lock/object-store.ts";
+export { freeDeadLock, isResponsive, takeCampaignLock, takeLock } from "./lock/shared-lock.ts";
+export { allPlacesOf, holdersOf, localLockOf, oneForEachRun, type EnvironmentLock, type Held } from "./lock/places.ts";
 export type { CampaignKind, CampaignLock } from "./lock/campaign.ts";
 export { Stopped } from "./lock/heartbeat.ts";
 export { isAlive, isBetweenRuns, isLocal, isOver, seemsAlive, waitersOf } from "./lock/holder.ts";

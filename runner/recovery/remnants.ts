@@ -1,7 +1,8 @@
 // What dead runs leave besides faults: their probes' Leases, Jobs and keys, their watchdogs' Secrets, and pods on nodes.
+import { isDeepStrictEqual } from "node:util";
 import { z } from "zod";
 import { matchesPatterns, messageOf } from "../core/index.ts";
-import type { Environment } from "../environment/index.ts";
+import { lockLeases, type Environment } from "../environment/index.ts";
 import {
   anyMember,
   deleteJob,
@@ -132,7 +133,9 @@ interface Secret extends KubernetesObject {
 
 const sharedSchema = z.object({
   name: z.string(),
-  lock: z.object({ lease: z.object({ namespace: z.string(), name: z.string() }) }),
+  lock: z.object({ lease: z.object({ namespace: z.string(), name: z.string() }) }).optional(),
+  kubernetes: z.object({ namespaces: z.array(z.string()).optional(), namespaceUid: z.string().optional() }).optional(),
+  watchdog: z.object({ job: z.object({ namespace: z.string() }) }).optional(),
 });
 
 /**
@@ -162,14 +165,10 @@ export async function deleteLeftSecrets(world: World): Promise<readonly LeftObje
   }
 }
 
-function isOfOurs(shared: unknown, { name, lock }: Environment): boolean {
+function isOfOurs(shared: unknown, environment: Environment): boolean {
   const its = sharedSchema.safeParse(shared).data;
-  return (
-    its !== undefined &&
-    its.name === name &&
-    its.lock.lease.namespace === lock?.lease?.namespace &&
-    its.lock.lease.name === lock.lease.name
-  );
+  const [lease] = its ? lockLeases(its) : [];
+  return its?.name === environment.name && lockLeases(environment).some((one) => isDeepStrictEqual(one, lease));
 }
 
 const etcdTimeoutMs = 5_000;

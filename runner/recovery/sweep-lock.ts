@@ -1,7 +1,8 @@
-import { messageOf, Refused } from "../core/index.ts";
+import { ExpectedError, messageOf, Refused } from "../core/index.ts";
 import { isOver, seemsAlive } from "./lock/holder.ts";
 import type { Lock, LockInput } from "./lock/lock.ts";
 import { whyNot } from "./lock/obstacle.ts";
+import { placesOf } from "./lock/places.ts";
 import { takeLock } from "./lock/shared-lock.ts";
 import { brokenBy, untaggedBy, type LockRecord } from "./lock/record.ts";
 import { previewSweep, type SweepInput, type SweepScope, type Swept } from "./sweep.ts";
@@ -26,7 +27,7 @@ type SweepLockInput = SweepScope & Pick<SweepInput, "note"> & Pick<LockInput, "s
  */
 export async function lockForSweep(input: SweepLockInput): Promise<SweepLock | { readonly idle: Swept }> {
   const { store, clock, note } = input;
-  if (!input.expiredOnly) return takeOver(input, await store.read());
+  if (!input.expiredOnly) return takeOver(input, await readEvenIfDown(input));
   const { found, ...rest } = await previewSweep(input);
   const idle = { ...rest, undone: [] };
   const retrying = { ...input, store: { ...store, read: () => readWithRetries(input) } };
@@ -46,6 +47,16 @@ export async function lockForSweep(input: SweepLockInput): Promise<SweepLock | {
     if (found.length === 0) return { idle };
     if (error instanceof Refused) throw error;
     return { untagged: [], died: [], release: async () => {} };
+  }
+}
+
+/** The fault that is to be swept away may have taken down the platform that keeps the lock. */
+async function readEvenIfDown({ store }: SweepLockInput): Promise<LockRecord | undefined> {
+  try {
+    return await store.read();
+  } catch (error) {
+    if (!(error instanceof ExpectedError) || !placesOf(store).some(({ isOnPlatform }) => isOnPlatform)) throw error;
+    return store.local?.read();
   }
 }
 

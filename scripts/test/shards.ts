@@ -312,7 +312,12 @@ export const shards: Readonly<Record<string, Shard>> = {
       stages: [
         {
           title: "Tests",
-          files: testFiles("e2e/kubernetes-!(resize|weather)", "e2e/lock-lease", "alone/kubernetes-drills"),
+          files: testFiles(
+            "e2e/kubernetes-!(resize|weather)",
+            "e2e/lock-lease",
+            "e2e/lock-default",
+            "alone/kubernetes-drills",
+          ),
           kubernetes: oldKubernetes,
         },
       ],

@@ -99,7 +99,7 @@ describe("a mistyped name is answered with the nearest one, and nothing else: @l
     }
     claim({ name: "practice", timing: "fast", kubernetes: false, process: processRef(process.pid)!, createdAt: "" });
     await once(lab.listen(socketOf("practice")), "listening");
-    const environment = environmentSchema.parse(staging);
+    const environment = environmentSchema.parse({ name: staging.name });
     lock = await takeLock({
       words: recoveryWords,
       environment,

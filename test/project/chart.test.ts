@@ -59,7 +59,7 @@ describe("the Helm chart @linux", () => {
     );
   });
 
-  it("adds a lock and a watchdog to the environment, and changes none of its text", () => {
+  it("adds a watchdog to the environment, and changes none of its text", () => {
     // Helm's own parser would turn the key `on` into true.
     const given = `${environment}notify:\n  slack:\n    ops: { url: 'https://example.com/hook', on: [abort] }\n# the end`;
     const digest = `sha256:${"a".repeat(64)}`;
@@ -67,9 +67,14 @@ describe("the Helm chart @linux", () => {
     assert.ok(text.startsWith(`${given}\n`), text);
     const image = `registry.example.com:5000/firedrill:20270105@${digest}`;
     assert.partialDeepStrictEqual(environmentSchema.parse(parse(text)), {
-      lock: { lease: { namespace: "ops", name: "firedrill" } },
       watchdog: { job: { namespace: "ops", image, serviceAccount: "firedrill-watchdog" } },
     });
+  });
+
+  it("uses the default lock, as laptops do, and a Lease in place of a store's", () => {
+    const lockOf = (more: string): unknown => parse(environmentIn(render({ environment: environment + more }))).lock;
+    assert.equal(lockOf(""), undefined);
+    assert.deepEqual(lockOf("store: s3://team/drills\n"), { lease: { namespace: "ops", name: "firedrill" } });
   });
 
   it("keeps the Lease that a team already shares", () => {

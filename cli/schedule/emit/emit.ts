@@ -142,7 +142,13 @@ function emit(
         namespace,
         image,
         environment: environmentInCluster(input.environment, { namespace, image, account: accountName }),
-        roles: rolesFor(rightsOf(drills, kinds, { looks: true, harness: true, environment: platform.environment })),
+        roles: rolesFor(
+          rightsOf(drills, kinds, {
+            looks: true,
+            harness: true,
+            environment: { ...platform.environment, enter: undefined },
+          }),
+        ),
         zonesHit: zonesOf(drills),
       });
   }

@@ -4,7 +4,6 @@ import { parseDocument, visit } from "yaml";
 import { asBadFile, ExpectedError } from "../../../runner/core/index.ts";
 import { approvalRule, environmentLimitBytes, type Environment } from "../../../runner/environment/index.ts";
 import { drillFingerprint } from "../../../runner/planning/index.ts";
-import { hasLocalLock } from "../../../runner/recovery/index.ts";
 import { readText } from "../../../scenarios/read-file.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { approvalPaths } from "../../approval/approval-file.ts";
@@ -34,8 +33,8 @@ export function requireAbsolutePlugins(text: string): void {
 
 /** For a schedule in the cluster, where a Lease replaces the lock that the environment shares with others. */
 export function replacedLockWarnings(environment: Environment, namespace: string): string[] {
-  const { kubernetes, lock } = environment;
-  if (!kubernetes || lock?.lease || hasLocalLock(environment)) return [];
+  const { kubernetes, lock, store } = environment;
+  if (!kubernetes || lock?.lease || (lock ?? store) === undefined) return [];
   const replaced = lock ? `lock.${lock.ssh ? "ssh" : "file"}` : "the lock in the store";
   return [
     `the schedule uses a Lease instead of ${replaced}, so its drills can overlap with yours, and you can't stop them with this environment file; set lock: { lease: { namespace: ${namespace} } } in everybody's file`,

@@ -222,7 +222,9 @@ export function environmentInCluster(
   if (file.has("kubernetes")) {
     file.setIn(["kubernetes", "kubeconfig"], inCluster);
     file.setIn(["kubernetes", "context"], inCluster);
-    if (!file.hasIn(["lock", "lease"])) file.set("lock", file.createNode({ lease: { namespace, name: "firedrill" } }));
+    // The watchdog follows a run by a Lease, which the default lock has.
+    if ((file.has("lock") || file.has("store")) && !file.hasIn(["lock", "lease"]))
+      file.set("lock", file.createNode({ lease: { namespace, name: "firedrill" } }));
     if (!file.has("watchdog"))
       file.set("watchdog", file.createNode({ job: { namespace, image, serviceAccount: account } }));
   }

@@ -10,7 +10,7 @@
 #   - uses: <owner>/firedrill/deploy/ci/github@<commit>
 #     with: { suite: gates/etcd.yaml, env: environments/staging.yaml, baseline: main, repeat: 10 }
 #
-# Jobs take turns through `store:` in the environment file and `lock-timeout`. Within one repository, the job can also have
+# Jobs take turns through the environment's lock and `lock-timeout`. Within one repository, the job can also have
 # `concurrency: { group: firedrill-staging, cancel-in-progress: false }`, and a matrix `max-parallel: 1`.
 # Set credentials in the job's or this step's `env`, so that the cleanup has them too. sweep.yml covers lost runners.
 name: firedrill gate

@@ -71,6 +71,8 @@ export interface EtcdMemberClient {
 export interface EtcdFleet {
   /** In the order of the environment file's endpoints. */
   readonly members: readonly EtcdMemberClient[];
+  /** The same members on other connections, for requests that may hang without making a member look silent. */
+  readonly separateMembers?: readonly EtcdMemberClient[];
   /**
    * Waits until each member has been dialled or `timeoutMs` is over, so that the first question doesn't pay for it.
    *
@@ -118,11 +120,13 @@ export async function connectEtcd(
     metrics: (timeoutMs) => readMetrics(link.endpoint, { etcd, dns, clock }, timeoutMs),
   });
   const members = links.map((link) => clientOf(link, links));
+  const separateLinks = links.map(({ endpoint }) => new EtcdLink({ endpoint, dial, dns, clock }));
   const joinedLinks = new Map<string, EtcdLink>();
   let knownIds: readonly string[] | undefined;
   let isClosed = false;
   return {
     members,
+    separateMembers: separateLinks.map((link) => clientOf(link, separateLinks)),
     followRestore: (prefix) => void ownPrefixes.add(prefix),
     followMembers: (ids) => void (knownIds ??= ids),
     isFollowingMembers: () => knownIds !== undefined,
@@ -165,7 +169,7 @@ export async function connectEtcd(
     },
     async close() {
       isClosed = true;
-      for (const link of [...links, ...joinedLinks.values()]) link.close();
+      for (const link of [...links, ...separateLinks, ...joinedLinks.values()]) link.close();
     },
   };
 }

@@ -30,6 +30,7 @@ export {
   ownAlarmId,
   type PodMember,
 } from "./members.ts";
+export { etcdObjectStore } from "./object-store.ts";
 export type { EtcdStore } from "./store.ts";
 export type { WatchResponse, WatchStream } from "./watch.ts";
 

@@ -20,11 +20,14 @@ import {
   type ProcessIdentity,
 } from "./holder.ts";
 import { leftBy, whyNot, type RecoveryWords } from "./obstacle.ts";
-import { lastsMs, type Holder, type LockRecord, type LockStore, type Waiter } from "./record.ts";
+import type { EnvironmentLock } from "./places.ts";
+import { lastsMs, type Holder, type LockRecord, type Waiter } from "./record.ts";
 
 export interface AcquireInput {
   readonly environment: Pick<Environment, "name"> & Partial<Pick<Environment, "limits">>;
-  readonly store: LockStore;
+  readonly store: EnvironmentLock;
+  /** See `EnvironmentLock.key`. */
+  readonly firstPlace?: string | undefined;
   /** The id of the run, or of the campaign. */
   readonly run: string;
   /** Where its records are or will be, for those who find the lock. */
@@ -53,12 +56,13 @@ const maxRememberedRuns = 20;
 /** A slow store delays a renewal that is due by this many calls: reading the hold, reading the lock twice, and writing it. */
 const callsPerRenewal = 4;
 
-export function holderFor({ run, environment, folder, job, clock, process = thisProcess() }: AcquireInput): Holder {
+export function holderFor(input: AcquireInput): Holder {
+  const { run, environment, folder, job, firstPlace, clock, process = thisProcess() } = input;
   const now = timestamp(clock);
   const times = { since: now, renewed: now, lastsMs };
   const file = environment.limits && writtenIn(environment.limits);
   const origin = { folder: resolve(folder), ...(file && { file: resolve(file) }), ...(job && { job }) };
-  return { run, environment: environment.name, ...process, ...times, ...origin };
+  return { run, environment: environment.name, ...process, ...times, ...origin, ...(firstPlace && { firstPlace }) };
 }
 
 interface Busy {
@@ -131,12 +135,9 @@ async function attempt(
     const reason = taken === undefined ? others?.isAtWork && others.says : (blocked ?? taken);
     busy = undefined;
     if (!reason) return passTo(own(), held && inherited(held, input), clock);
-    // Earlier versions drop the list whenever they renew the lock.
-    const keepsList = !held || held.machine !== undefined;
-    if (waiter && !keepsList && held.stop) throw stoppedBy(held.stop);
     const isRecovery = held !== undefined && !held.left && seemsAlive(held, clock);
-    busy = { reason, isRecovery, isListed: isListed || (waiter !== undefined && keepsList) };
-    if (!waiter || isListed || !keepsList) return held;
+    busy = { reason, isRecovery, isListed: isListed || waiter !== undefined };
+    if (!waiter || isListed) return held;
     return { ...(held ?? vacancy(environment.name, clock)), waiting: [...waitersOf(held, clock), waiter] };
   });
   return busy;

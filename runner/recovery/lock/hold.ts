@@ -60,14 +60,25 @@ export function releaseHolds(place: HoldPlace, lifted: readonly OneHold[]): Prom
   });
 }
 
-/** A hold in any of these places counts, and a change is made to each in turn. */
+/**
+ * A hold in any of these places counts, and a change is made to each in turn. A place that is down doesn't keep the
+ * others from being changed; its error is thrown at the end.
+ */
 export function allOf(places: () => readonly HoldPlace[]): HoldPlace {
-  const each = async (call: (place: HoldPlace) => Promise<Hold | undefined>): Promise<Hold | undefined> => {
+  const change: HoldPlace["change"] = async (decide) => {
     const found = [];
-    for (const place of places()) found.push(...separate(await call(place)));
+    const errors: unknown[] = [];
+    for (const place of places())
+      found.push(...separate(await place.change(decide).catch((error: unknown) => void errors.push(error))));
+    if (errors.length > 0) throw errors[0];
     return joined(found);
   };
-  return { read: () => each((place) => place.read()), change: (decide) => each((place) => place.change(decide)) };
+  const read = async (): Promise<Hold | undefined> => {
+    const found = [];
+    for (const place of places()) found.push(...separate(await place.read()));
+    return joined(found);
+  };
+  return { read, change };
 }
 
 /** A place whose holds count until they are released, but which takes no new ones. */

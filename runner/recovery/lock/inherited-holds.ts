@@ -4,48 +4,66 @@ import { existsSync, mkdirSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { writtenIn } from "../../../scenarios/schema.ts";
 import { hasCode, ignoreError, ownFolder, privateFolder, type Clock } from "../../core/index.ts";
-import { platformKey, type Environment } from "../../environment/index.ts";
+import { platformIdentities, type Environment } from "../../environment/index.ts";
 import { StoreUnavailable, type World } from "../../platform/index.ts";
 import { holdFile } from "./file-store.ts";
 import { allOf, joined, onlyReleased, separate, type Hold, type HoldPlace } from "./hold.ts";
-import { holdOnFile, lockName, machineHold } from "./machine-store.ts";
-import { objectLockStore } from "./object-store.ts";
+import { formerKeys, holdOnFile, lockName, lockNameOf, machineHold } from "./machine-store.ts";
+import { objectLockStore, storedLockNames } from "./object-store.ts";
 
 /** A store that only keeps runs must not delay one for long. */
 const storeDeadlineMs = 3_000;
 
+/** The lock that an environment has now. */
+interface CurrentLock {
+  /** Its first place; undefined if that is one of this machine's own files. */
+  readonly where: string | undefined;
+  /** See `EnvironmentLock.key`. */
+  readonly key: string;
+  /** The files on this machine that are among its places. */
+  readonly names: readonly string[];
+}
+
 /**
- * Adds to a lock's own holds those of the platform's other locks: the default one, the store's, and any in which this
- * machine last saw a hold. A hold that was set while the environment file was unreadable counts too.
- *
- * @param where the place of the lock; undefined for the default one
+ * Adds to a lock's own holds those of the platform's other locks: the ones on this machine, the store's, and any in
+ * which this machine last saw a hold. A hold that was set while the environment file was unreadable counts too.
  */
 export function withInheritedHolds(
   own: HoldPlace,
-  where: string | undefined,
+  { where, key, names }: CurrentLock,
   environment: Environment,
   { variables, stores }: Pick<World, "variables" | "stores">,
   clock: Clock,
 ): HoldPlace {
-  const key = platformKey(environment);
-  // A file may have got its `kubernetes` section for the sake of a Lease.
-  const keys = [...new Set([key, platformKey({ ...environment, kubernetes: undefined })])];
-  const defaults = keys.filter((one) => where !== undefined || one !== key);
-  const store =
-    environment.lock && stores.shared && objectLockStore(stores.shared, environment.name, clock, storeDeadlineMs);
+  const keys = formerKeys(environment);
+  const identities = platformIdentities(environment).map(lockNameOf);
+  const onMachine = [...identities, ...keys.map(lockName)].filter((name) => !names.includes(name));
+  const inStore = environment.lock && stores.shared ? [...storedLockNames(environment), environment.name] : [];
   const file = writtenIn(environment.limits);
   const fixed = [
     ...(file === undefined ? [] : [holdOnFile(file, variables, clock)]),
-    ...defaults.map((one) => machineHold(lockName(one), variables, clock)),
-    ...(store ? [whileHeld(store.hold)] : []),
+    ...onMachine.map((name) => machineHold(name, variables, clock)),
+    ...[...new Set(inStore)].map((name) =>
+      whileHeld(objectLockStore(stores.shared!, name, clock, storeDeadlineMs).hold),
+    ),
   ];
   return allOf(() => {
     const state = ownFolder("state", variables);
     if (state === undefined) return [own, ...fixed.map(inherited)];
-    const copy = where === undefined ? undefined : join(state, "holds", key, hash("sha256", where));
-    const copies = keys.flatMap((one) => copiesIn(join(state, "holds", one))).filter((path) => path !== copy);
-    const others = [...fixed, ...copies.map((path) => holdFile(path, clock))];
-    return [copy === undefined ? own : copiedTo(copy, own, clock), ...others.map(inherited)];
+    const folderOf = (name: string): string => join(state, "holds", name);
+    const ownCopies =
+      where === undefined
+        ? []
+        : [
+            join(folderOf(keys[0]!), hash("sha256", where)),
+            ...identities.map((name) => join(folderOf(name), hash("sha256", key))),
+          ];
+    const copies = [...keys, ...identities].flatMap((name) => copiesIn(folderOf(name)));
+    const others = [
+      ...fixed,
+      ...copies.filter((path) => !ownCopies.includes(path)).map((path) => holdFile(path, clock)),
+    ];
+    return [ownCopies.reduce((place, path) => copiedTo(path, place, clock), own), ...others.map(inherited)];
   });
 }
 

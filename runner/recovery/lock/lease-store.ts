@@ -1,15 +1,19 @@
-import { ExpectedError, jsonOf } from "../../core/index.ts";
+import { advice, exitCodes, ExpectedError, jsonOf, messageOf } from "../../core/index.ts";
+import type { Environment, LeasePlace } from "../../environment/index.ts";
 import {
   isConflict,
+  isForbidden,
   isGone,
+  kubernetesRefusals,
   requestFor,
   resources,
   unlessGone,
   type KubernetesConnection,
+  type World,
 } from "../../platform/index.ts";
 import { compareAndSwap } from "./compare-and-swap.ts";
 import { holdIn, type Hold } from "./hold.ts";
-import { lockRecord, type LockRecord, type LockStore } from "./record.ts";
+import { lockRecord, NoSuchPlace, type LockRecord, type LockStore } from "./record.ts";
 
 const lockAnnotation = "firedrill.dev/lock";
 const holdAnnotation = "firedrill.dev/hold";
@@ -38,16 +42,15 @@ interface Content {
  * A lock in a Lease, visible from every machine that can reach the cluster. While the API is down nobody can take it,
  * and its holder keeps it.
  */
-export function leaseStore(
-  lease: { readonly namespace: string; readonly name: string },
-  connect: () => Promise<KubernetesConnection>,
-): LockStore {
+export function leaseStore(lease: LeasePlace, connect: () => Promise<KubernetesConnection>): LockStore {
   const where = `Lease ${lease.namespace}/${lease.name}`;
   const request = async <T>(verb: "get" | "create" | "update" | "delete", body?: object): Promise<T> =>
-    (await connect()).request<T>(
-      { ...requestFor(verb, { resource: resources.leases, ...lease }), ...(body && { body }), isProbing: true },
-      { deadlineMs },
-    );
+    (await connect())
+      .request<T>(
+        { ...requestFor(verb, { resource: resources.leases, ...lease }), ...(body && { body }), isProbing: true },
+        { deadlineMs },
+      )
+      .catch((error: unknown) => Promise.reject(isForbidden(error) ? notAllowed(lease, error) : (error as Error)));
   const get = () => unlessGone(request<Lease>("get"));
   /** Writes lock and hold; a Lease that has neither is deleted. */
   const put = async ({ record, hold }: Content, before: Lease | undefined): Promise<void> => {
@@ -84,6 +87,11 @@ export function leaseStore(
           await put({ ...content, ...changed(value) }, before);
           return true;
         } catch (error) {
+          if (isGone(error) && !before)
+            throw new NoSuchPlace(
+              `the lock is the ${where}, but that namespace doesn't exist; create it, or name another: lock: { lease: { namespace: <namespace> } }`,
+              exitCodes.refused,
+            );
           // Somebody else changed, created or deleted it first.
           if (isConflict(error) || isGone(error)) return false;
           throw error;
@@ -99,6 +107,43 @@ export function leaseStore(
   };
 }
 
+/**
+ * Connects to the environment's cluster, and checks once that it is the one that the file names: a lock or a hold in
+ * any other would keep nobody out.
+ */
+export function verifiedCluster(
+  environment: Environment,
+  { kubernetes }: Pick<World, "kubernetes">,
+): () => Promise<KubernetesConnection> {
+  let isVerified = (environment.kubernetes?.clusterUid ?? environment.kubernetes?.namespaceUid) === undefined;
+  return async () => {
+    const client = await kubernetes();
+    if (isVerified) return client.connection;
+    const [refusal] = kubernetesRefusals(environment, { clusterUid: await client.clusterUid({ deadlineMs }) });
+    if (refusal !== undefined) throw unavailable(refusal);
+    isVerified = true;
+    return client.connection;
+  };
+}
+
+/** Unlike a `Refused`, it doesn't mean that another run is in the way, so it keeps no fault from being undone. */
+function unavailable(why: string, cause?: unknown): ExpectedError {
+  return new ExpectedError(`refused: ${why}`, exitCodes.refused, { cause });
+}
+
+function notAllowed({ namespace, name }: LeasePlace, error: unknown): ExpectedError {
+  return unavailable(
+    // Not about a run: its lock.
+    [
+      `the lock is the Lease ${namespace}/${name}, which you may not use (${messageOf(error)}). Add this rule to a Role of yours in namespace ${namespace}, as ${advice("permissions")} does:`,
+      "  - { apiGroups: [coordination.k8s.io], resources: [leases], verbs: [create, delete, get, update] }",
+      "or add another place to everybody's environment file:",
+      "  lock: { lease: { namespace: <namespace> } }",
+    ].join("\n"),
+    error,
+  );
+}
+
 /** A Lease that isn't ours (another tool's, with the same name) is neither read nor overwritten. */
 function recordOf(lease: Lease | undefined): LockRecord | undefined {
   if (!lease) return undefined;
@@ -108,7 +153,7 @@ function recordOf(lease: Lease | undefined): LockRecord | undefined {
   const read = lockRecord.safeParse(jsonOf(text));
   if (read.success) return read.data;
   throw new ExpectedError(
-    "the Lease that the environment file names as its lock was not created by firedrill; choose another name",
+    "the Lease that is the environment's lock was not created by firedrill; choose another name under lock.lease",
   );
 }
 

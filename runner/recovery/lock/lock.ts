@@ -14,6 +14,7 @@ import {
   timestamp,
 } from "./holder.ts";
 import { whyNot, type RecoveryWords } from "./obstacle.ts";
+import { briefly } from "./places.ts";
 import type { LockRecord, LockStore, UntaggedFault } from "./record.ts";
 
 /** How long a lock lasts after `leave`: longer than the pause between two attempts to undo. */
@@ -128,7 +129,12 @@ function keep(input: LockInput, own: LockRecord): Lock {
       );
     heedStop(held);
   };
-  const renew = () => store.change(ifOurs((held) => ({ ...held, renewed: timestamp(clock) })));
+  let announced: UntaggedFault[] | undefined;
+  const withAnnounced = (held: LockRecord): LockRecord => {
+    const { leavesNothing: _leavesNothing, ...rest } = held;
+    return announced ? { ...rest, ...(announced.length > 0 && { untagged: announced }) } : held;
+  };
+  const renew = () => store.change(ifOurs((held) => ({ ...withAnnounced(held), renewed: timestamp(clock) })));
   const heartbeat = startHeartbeat(input, ended, async () => {
     const held = await store.read();
     heed(held);
@@ -154,12 +160,11 @@ function keep(input: LockInput, own: LockRecord): Lock {
       }
     },
     async mayBreak(untagged = []) {
-      const now = await store.change(
-        ifOurs(({ leavesNothing: _leavesNothing, ...rest }) => ({
-          ...rest,
-          ...(untagged.length > 0 && { untagged: [...untagged] }),
-        })),
-      );
+      const mayBeDown = announced !== undefined && store.isOnPlatform;
+      announced = [...untagged];
+      // An earlier fault may have taken the platform down. The next renewal that gets through then writes the list.
+      if (mayBeDown) return void (await briefly(renew(), clock));
+      const now = await renew();
       if (!now || !isSameHolder(now, own))
         throw new Refused([`the lock of the environment was taken from this run (${store.where})`]);
       heedStop(now);

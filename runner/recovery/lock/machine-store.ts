@@ -12,6 +12,7 @@ import {
   temporaryFolder,
   type Clock,
 } from "../../core/index.ts";
+import { platformKey, type Environment } from "../../environment/index.ts";
 import { compareAndSwap } from "./compare-and-swap.ts";
 import { holdFile, recordIn, swapRecord } from "./file-store.ts";
 import { allOf, onlyReleased, type HoldPlace } from "./hold.ts";
@@ -20,6 +21,21 @@ import { lastsMs, type LockRecord, type LockStore, type OthersLock } from "./rec
 const lockOrHold = /^(firedrill-[0-9a-f]{16}(?:\.store)?\.lock)(?:\.hold)?$/;
 
 export const lockName = (platform: string): string => `firedrill-${platform}.lock`;
+
+/** @param identity one of `platformIdentities` */
+export const lockNameOf = (identity: string): string => lockName(hash("sha256", identity).slice(0, 16));
+
+/**
+ * The keys under which 0.5 and older may have kept an environment's lock and hold on this machine. The file may have
+ * got the cluster's uid since, or its whole `kubernetes` section for the sake of a Lease.
+ */
+export function formerKeys(environment: Environment): string[] {
+  const { kubernetes } = environment;
+  const withoutUid = kubernetes && { ...kubernetes, clusterUid: undefined, namespaceUid: undefined };
+  return [
+    ...new Set([kubernetes, withoutUid, undefined].map((one) => platformKey({ ...environment, kubernetes: one }))),
+  ];
+}
 
 /**
  * An environment's lock on this machine: a file in the user's private folder, with a copy in the shared temporary

@@ -1,6 +1,7 @@
 import { randomUUID } from "node:crypto";
 import { z } from "zod";
 import { jsonOf, type Clock } from "../../core/index.ts";
+import { platformIdentities, type Environment } from "../../environment/index.ts";
 import { Objects, StoreUnavailable, type Store } from "../../platform/index.ts";
 import { compareAndSwap, type Versioned } from "./compare-and-swap.ts";
 import { holdIn, type Hold } from "./hold.ts";
@@ -22,8 +23,7 @@ const lineOf = (value: object): string => `${JSON.stringify(value)}\n`;
 /**
  * An environment's lock and hold, as two objects under `locks/` in a store.
  *
- * @param name the environment's name, which alone decides who shares the lock: two people's files for one platform
- *   differ in contexts, endpoints and the sections that they have
+ * @param name one of {@link storedLockNames}
  */
 export function objectLockStore(store: Store, name: string, clock: Clock, deadlineMs = defaultDeadlineMs): LockStore {
   const keys = lockKeys(name);
@@ -31,6 +31,12 @@ export function objectLockStore(store: Store, name: string, clock: Clock, deadli
   const lock = lockAt(objects, keys.lock);
   const hold = compareAndSwap(holdAt(objects, keys.hold));
   return { where: lock.where, lookEveryMs: 1_000, ...compareAndSwap(lock), hold };
+}
+
+/** An environment has a lock in its store for each of its platforms, and one under its name if it identifies none. */
+export function storedLockNames(environment: Environment): string[] {
+  const identities = platformIdentities(environment);
+  return identities.length > 0 ? identities : [environment.name];
 }
 
 export function lockKeys(name: string): { readonly lock: string; readonly hold: string } {

@@ -44,7 +44,8 @@ interface LockStanding {
  * @throws ExpectedError when nobody could take it
  */
 export async function lockStanding(store: LockStore, clock: Clock, campaign?: string): Promise<LockStanding> {
-  const held = await store.change((now) => now);
+  await store.change((now) => now);
+  const held = await store.read();
   const onHold = await whyOnHold(store.hold);
   const free = { left: [], ...(onHold !== undefined && { onHold }) };
   if (!held || held.run === campaign) return free;

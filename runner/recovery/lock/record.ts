@@ -1,4 +1,5 @@
 import { z } from "zod";
+import { ExpectedError } from "../../core/index.ts";
 import type { Shared } from "./compare-and-swap.ts";
 import type { HoldPlace } from "./hold.ts";
 
@@ -32,6 +33,8 @@ const holder = z.object({
   file: z.string().optional(),
   /** The CI job that started it. Its cleanup step may have no other record of it. */
   job: z.string().optional(),
+  /** Identifies the first of the places in which it holds its lock. */
+  firstPlace: z.string().optional(),
 });
 
 export type Holder = Readonly<z.output<typeof holder>>;
@@ -113,6 +116,9 @@ export interface OthersLock {
   /** For people: whose it is, and what to do. */
   readonly says: string;
 }
+
+/** The namespace in which a lock would be kept doesn't exist. */
+export class NoSuchPlace extends ExpectedError {}
 
 /** Where a lock is kept. Its record is undefined while nobody holds it, and what isn't our lock is left alone. */
 export interface LockStore extends Shared<LockRecord | undefined> {

@@ -1,28 +1,20 @@
-// A lock in a store is held twice. The store's keeps other machines out; the one on this machine lets `stop`, the
-// watchdog and `recover` work here while the store is down.
-import { messageOf, Refused, time, withDeadline, type Clock } from "../../core/index.ts";
+// A lock that is kept elsewhere is held twice. Its places keep other machines out; its counterpart on this machine
+// lets `stop`, the watchdog and `recover` work here while they are down.
+import { ignoreError, messageOf, Refused, time, withDeadline, type Clock } from "../../core/index.ts";
 import type { AcquireInput } from "./acquire.ts";
 import { takeCampaignLock as takeOneForCampaign, type CampaignLock } from "./campaign.ts";
 import { Stopped } from "./heartbeat.ts";
-import { isAlive, released } from "./holder.ts";
+import { isAlive, isBetweenRuns, released } from "./holder.ts";
 import { freeDeadLock as freeOne, takeLock as takeOne, type Lock, type LockInput } from "./lock.ts";
-import { endsAt, lastsMs, type LockStore } from "./record.ts";
+import { whyNot } from "./obstacle.ts";
+import { allPlacesOf, briefly, type EnvironmentLock } from "./places.ts";
+import { endsAt, lastsMs, NoSuchPlace, type LockStore } from "./record.ts";
+import { asOneLock, handOverMs, releaseInOrder, takeInOrder, takeOverAll } from "./take-places.ts";
 
-export interface SharedLockStore extends LockStore {
-  readonly local: LockStore;
-}
-
-/** The longest that anything urgent waits for a store. */
-const graceMs = 2_000;
 /** Longer than a call that hangs, so that one more is made if the store is back. */
 const releaseTimeoutMs = 18_000;
 /** Leaves time to undo before others may take the lock. */
 const maxUnrenewedMs = lastsMs - 15_000;
-
-/** Its counterpart on this machine, if it is a lock in a store. */
-export function localLockOf(store: LockStore | SharedLockStore): LockStore | undefined {
-  return "local" in store ? store.local : undefined;
-}
 
 /** Whether a held lock can be changed without delay. A store that is full or read-only still answers reads. */
 export async function isResponsive(store: LockStore, clock: Clock): Promise<boolean> {
@@ -32,56 +24,59 @@ export async function isResponsive(store: LockStore, clock: Clock): Promise<bool
 
 /** Takes an environment's lock, wherever it is kept: see {@link takeOne}. */
 export async function takeLock(input: LockInput): Promise<Lock> {
-  const local = localLockOf(input.store);
-  if (!local) return takeOne(input);
+  const { local } = input.store;
+  if (!local) return input.restoring ? takeOverAll(input) : asOneLock(await takeInOrder(input, takeOne), input);
   if (input.undoing) return takeToUndo(input, local);
-  if (input.restoring) {
-    const lock = await takeOne(input);
-    return { ...lock, release: (isAllUndone) => releaseAfterSweep(lock, local, isAllUndone, input) };
-  }
-  const expiry = watchRenewals(input);
-  try {
-    const [shared, here] = await takeBoth({ ...input, store: expiry.store }, local, takeOne);
-    const ended = AbortSignal.any([shared.ended, here.ended, expiry.signal]);
-    const failedToUndo = (): void => [shared, here].forEach((lock) => lock.failedToUndo());
-    return { ...asOne(Promise.resolve(shared), here, input, expiry.stop), ended, failedToUndo };
-  } catch (error) {
-    expiry.stop();
-    throw error;
-  }
+  if (input.restoring) return takeToSweep(input, local);
+  const [shared, here] = await takeBoth(input, local, takeUntilExpiry, takeOne);
+  const lock = asOneLock(shared, input);
+  const failedToUndo = (): void => [lock, here].forEach((one) => one.failedToUndo());
+  return {
+    ...asOne(Promise.resolve(lock), here, input),
+    ended: AbortSignal.any([lock.ended, here.ended]),
+    failedToUndo,
+  };
 }
 
 /** Takes it for a series of runs: see {@link takeOneForCampaign}. */
 export async function takeCampaignLock(input: Parameters<typeof takeOneForCampaign>[0]): Promise<CampaignLock> {
-  const local = localLockOf(input.store);
-  if (!local) return takeOneForCampaign(input);
-  const [shared, here] = await takeBoth(input, local, takeOneForCampaign);
+  const { local } = input.store;
+  const [shared, here] = local
+    ? await takeBoth(input, local, takeOneForCampaign)
+    : [await takeInOrder(input, takeOneForCampaign)];
   return {
-    ended: AbortSignal.any([shared.ended, here.ended]),
-    release: (isUndone) => releaseBoth(shared.release(isUndone), () => here.release(isUndone), input),
+    ended: AbortSignal.any([...shared, ...(here ? [here] : [])].map(({ ended }) => ended)),
+    release(isUndone) {
+      const inPlaces = releaseInOrder(shared, (one) => one.release(isUndone), input);
+      return here ? releaseBoth(inPlaces, () => here.release(isUndone), input) : inPlaces;
+    },
   };
 }
 
 /** Releases the lock that a run died holding. Does nothing if another run holds it, or this one is still alive. */
-export async function freeDeadLock(store: LockStore, run: string, clock: Clock): Promise<void> {
-  const local = localLockOf(store);
-  if (local) await freeOne(local, run, clock);
-  await freeOne(store, run, clock);
+export async function freeDeadLock(lock: EnvironmentLock, run: string, clock: Clock): Promise<void> {
+  if (lock.local) await freeOne(lock.local, run, clock);
+  const results = await Promise.allSettled(
+    allPlacesOf(lock).map((place) => ignoreError((error) => error instanceof NoSuchPlace, freeOne(place, run, clock))),
+  );
+  const failure = results.find((one) => one.status === "rejected");
+  if (failure) throw failure.reason;
 }
 
 async function takeBoth<Input extends AcquireInput, Held extends CampaignLock>(
   input: Input,
   local: LockStore,
   take: (input: Input) => Promise<Held>,
-): Promise<[shared: Held, here: Held]> {
-  const shared = await take(input);
+  takeHere = take,
+): Promise<[shared: Held[], here: Held]> {
+  const shared = await takeInOrder(input, take);
   try {
-    // The store has decided that no dead run is in the way: it may have been swept from another machine.
+    // The places have decided that no dead run is in the way: it may have been swept from another machine.
     await forgetDead(local, input.clock);
     // The previous holder releases this one last.
-    return [shared, await take({ ...input, store: local, timeoutMs: releaseTimeoutMs, onWait: () => {} })];
+    return [shared, await takeHere({ ...input, store: local, timeoutMs: handOverMs, onWait: () => {} })];
   } catch (error) {
-    await shared.release();
+    await releaseInOrder(shared, (one) => one.release(), input);
     throw error;
   }
 }
@@ -92,15 +87,21 @@ async function forgetDead(local: LockStore, clock: Clock): Promise<void> {
   );
 }
 
-async function releaseAfterSweep(
-  lock: Lock,
-  local: LockStore,
-  isAllUndone: boolean | undefined,
-  input: LockInput,
-): Promise<void> {
-  await lock.release(isAllUndone);
-  if (isAllUndone)
-    await forgetDead(local, input.clock).catch((error: unknown) => noteStays({ ...input, store: local }, error));
+/** A run that is alive on this machine may be the very reason why its places don't answer. */
+async function takeToSweep(input: LockInput, local: LockStore): Promise<Lock> {
+  const { clock, words } = input;
+  const here = await local.read();
+  if (here && !isBetweenRuns(here) && isAlive(here, clock))
+    throw new Refused([words.obstacle(whyNot(here, input.store, clock))]);
+  const lock = await takeOverAll(input);
+  return {
+    ...lock,
+    async release(isAllUndone) {
+      await lock.release(isAllUndone);
+      if (isAllUndone)
+        await forgetDead(local, clock).catch((error: unknown) => noteStays({ ...input, store: local }, error));
+    },
+  };
 }
 
 /** The local lock shows that the run is dead, and keeps a second recovery out. */
@@ -111,13 +112,13 @@ async function takeToUndo(input: LockInput, local: LockStore): Promise<Lock> {
   const isExclusive = last?.run === run && clock.wall() < endsAt(last);
   const withoutIt = (error: unknown): undefined =>
     void input.note?.({ code: "lock-unreadable", where: store.where, why: messageOf(error) });
-  const early = isExclusive ? undefined : takeOne(input);
+  const early = isExclusive ? undefined : takeOverAll(input);
   const objection = early && (await briefly(early, clock));
   if (objection instanceof Refused) throw objection;
   const shared = early?.catch(withoutIt);
   try {
     const here = await takeOne({ ...input, store: local });
-    return asOne(shared ?? takeOne(input).catch(withoutIt), here, input);
+    return asOne(shared ?? takeOverAll(input).catch(withoutIt), here, input);
   } catch (error) {
     if (shared)
       await briefly(
@@ -129,13 +130,13 @@ async function takeToUndo(input: LockInput, local: LockStore): Promise<Lock> {
 }
 
 /** @param shared may be slow to come; undefined if it could not be taken */
-function asOne(shared: Promise<Lock | undefined>, here: Lock, input: LockInput, onEnd = (): void => {}): Lock {
+function asOne(shared: Promise<Lock | undefined>, here: Lock, input: LockInput): Lock {
   const { store, run, clock } = input;
   return {
     ended: here.ended,
-    async renew(signal) {
+    async renew(signal, hasInjected) {
       const taken = await shared;
-      await Promise.all([taken?.renew(signal), here.renew(signal)]);
+      await Promise.all([taken?.renew(signal, hasInjected), here.renew(signal)]);
     },
     async mayBreak(untagged) {
       await (await shared)?.mayBreak(untagged);
@@ -143,13 +144,11 @@ function asOne(shared: Promise<Lock | undefined>, here: Lock, input: LockInput, 
     },
     failedToUndo: () => here.failedToUndo(),
     release(isAllUndone) {
-      onEnd();
       // The undo may have brought the store back.
-      const inStore = shared.then((lock) => (lock ? lock.release(isAllUndone) : freeOne(store, run, clock)));
+      const inStore = shared.then((lock) => (lock ? lock.release(isAllUndone) : freeDeadLock(store, run, clock)));
       return releaseBoth(inStore, () => here.release(isAllUndone), input);
     },
     async leave() {
-      onEnd();
       // The next attempt to undo is waiting, and a lock that is never left keeps others out just as well.
       await briefly(
         shared.then((lock) => lock?.leave()),
@@ -169,16 +168,26 @@ async function releaseBoth(inStore: Promise<void>, here: () => Promise<void>, in
   );
 }
 
-/** Waits for a call on the store, but not for long. @returns why it failed or wasn't awaited; undefined if it succeeded */
-function briefly(call: Promise<unknown>, clock: Clock): Promise<unknown> {
-  return withDeadline(clock, graceMs, "the store", () => call).then(
-    () => undefined,
-    (error: unknown) => error,
-  );
-}
-
 function noteStays({ store, note }: AcquireInput, error: unknown): void {
   note?.({ code: "lock-stays", where: store.where, why: messageOf(error), withinMs: lastsMs });
+}
+
+/** A place on the platform may be down because of the run's own fault, so losing touch with it ends no run. */
+async function takeUntilExpiry(input: LockInput): Promise<Lock> {
+  if (input.store.isOnPlatform) return takeOne(input);
+  const expiry = watchRenewals(input);
+  try {
+    const lock = await takeOne({ ...input, store: expiry.store });
+    return {
+      ...lock,
+      ended: AbortSignal.any([lock.ended, expiry.signal]),
+      release: (isAllUndone) => (expiry.stop(), lock.release(isAllUndone)),
+      leave: () => (expiry.stop(), lock.leave()),
+    };
+  } catch (error) {
+    expiry.stop();
+    throw error;
+  }
 }
 
 /**

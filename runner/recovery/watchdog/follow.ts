@@ -2,6 +2,7 @@
 import { messageOf, type Clock } from "../../core/index.ts";
 import type { World } from "../../platform/index.ts";
 import { lockStore } from "../lock/lock-store.ts";
+import { placesOf } from "../lock/places.ts";
 import { openFaults } from "../recover.ts";
 import { untilGone } from "./job.ts";
 import type { SharedSecret } from "./secret.ts";
@@ -30,7 +31,8 @@ export async function followHarness({ run, secret, world, clock, onReady, say }:
   let cancel = clock.schedule(clock.now() + signEveryMs, beat);
   onReady();
   try {
-    const how = await untilGone(lockStore(world.environment, world, clock), run, clock, say);
+    const [lease] = placesOf(lockStore(world.environment, world, clock));
+    const how = await untilGone(lease!, run, clock, say);
     // A broken or expired lock says nothing about what the run has broken.
     return how === "ended" && (await isUndone(secret, clock));
   } finally {

@@ -11,7 +11,7 @@ import {
   type Labels,
   type Plan,
 } from "../../core/index.ts";
-import { inCluster, undoSettings, type Environment } from "../../environment/index.ts";
+import { inCluster, lockLeases, undoSettings, type Environment } from "../../environment/index.ts";
 import { isNodeOf, staysAnnotations, watchdogLabels as labels } from "../../kinds/index.ts";
 import {
   deleteJob,
@@ -49,7 +49,7 @@ export interface WatchdogJobOptions {
 
 export const watchdogNeedsLease =
   // Not about a run: bad input.
-  "watchdog.job needs kubernetes and lock.lease in the environment file: the Lease tells the Job that the run is alive";
+  "watchdog.job needs kubernetes, and a Lease as the lock, which tells the Job that the run is alive; add this to the environment file: lock: { lease: { namespace: default } }";
 
 const comesUpWithinMs = 90_000;
 const lookEveryMs = 500;
@@ -71,7 +71,7 @@ export async function startWatchdogJob(
   { world, hit, say, clock = realClock }: WatchdogJobOptions,
 ): Promise<WatchedJob> {
   const { environment } = world;
-  if (!environment.lock?.lease || !environment.kubernetes) {
+  if (!environment.kubernetes || lockLeases(environment).length === 0) {
     throw new ExpectedError(watchdogNeedsLease);
   }
   const { connection } = await world.kubernetes();

@@ -4,6 +4,7 @@ import * as fc from "fast-check";
 import { parse, parseAllDocuments } from "yaml";
 import { cronFields, utcCrons } from "../../../cli/schedule/emit/cron.ts";
 import { emitKubernetes, environmentInCluster, type KubernetesInput } from "../../../cli/schedule/emit/kubernetes.ts";
+import { lockLeases } from "../../../runner/environment/lock-places.ts";
 import { replacedLockWarnings } from "../../../cli/schedule/emit/environment.ts";
 import { emitGithub } from "../../../cli/schedule/emit/github.ts";
 import type { EmittedFile } from "../../../cli/schedule/emit/schedule.ts";
@@ -226,9 +227,14 @@ describe("an environment file in the cluster", () => {
 
   it("uses the service account, a shared lock, and a watchdog that outlives the pod", () => {
     const made = environmentInCluster(text, where);
-    const { kubernetes, lock, watchdog, enter } = environmentSchema.parse(parse(made));
+    const environment = environmentSchema.parse(parse(made));
+    const { kubernetes, watchdog, enter } = environment;
     assert.deepEqual(kubernetes, { kubeconfig: "in-cluster", context: "in-cluster", clusterUid: "u" });
-    assert.deepEqual(lock, { lease: { namespace: "ops", name: "firedrill" } });
+    assert.deepEqual(
+      lockLeases(environment).map(({ namespace }) => namespace),
+      ["default", "ops"],
+    );
+    assert.equal(parse(environmentInCluster(`${text}store: /a`, where)).lock.lease.namespace, "ops");
     assert.deepEqual(watchdog, { job: { namespace: "ops", image: "firedrill:1", serviceAccount: "firedrill" } });
     assert.equal(enter, undefined);
     assert.match(made, /# ours/);

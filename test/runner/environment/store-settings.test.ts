@@ -31,17 +31,15 @@ describe("an environment's store", () => {
         says,
       ));
 
-  it("has one lock for each name, whatever else differs, unless lock names another place", () => {
+  it("has its lock under the platform's identity, or else its name, unless lock names another place", () => {
     const where = (keys: object): string => {
       const world = worldFor({ name: "staging", store, ...keys });
       return lockStore(world.environment, world, realClock).where;
     };
-    for (const keys of [
-      {},
-      { aws },
-      { store: { url: `${store}/` }, kubernetes: { kubeconfig: "/k", context: "mine" } },
-    ])
+    for (const keys of [{}, { store: { url: `${store}/` }, kubernetes: { kubeconfig: "/k", context: "mine" } }])
       assert.equal(where(keys), "lock s3://team/drills/locks/staging.json");
+    for (const name of ["staging", "shop"])
+      assert.equal(where({ name, aws }), "lock s3://team/drills/locks/aws-123456789012-cn-north-1.json");
     assert.equal(where({ name: "../prod*" }), "lock s3://team/drills/locks/..%2Fprod%2A.json");
     assert.equal(where({ lock: { lease: { namespace: "ops" } } }), "Lease ops/firedrill");
   });
@@ -57,9 +55,10 @@ describe("an environment's store", () => {
     assert.deepEqual(
       storeStatements(staging({ aws, store })).map(({ Resource }) => Resource),
       [
-        ["staging.json", "staging.hold", ".conditional-writes"].map(
-          (key) => `arn:aws-cn:s3:::team/drills/locks/${key}`,
-        ),
+        [
+          ...["aws-123456789012-cn-north-1", "staging"].flatMap((name) => [`${name}.json`, `${name}.hold`]),
+          ".conditional-writes",
+        ].map((key) => `arn:aws-cn:s3:::team/drills/locks/${key}`),
         ["arn:aws-cn:s3:::team/drills/runs/staging/*"],
         "arn:aws-cn:s3:::team",
       ],

@@ -287,7 +287,7 @@ describe("doctor", () => {
     assert.doesNotMatch(await lacks("deployment-scale", { hasWatchdog: false }), /jobs/);
     assert.match(
       await lacks("deployment-scale", { lock: { file: "/l" } }),
-      /watchdog.job needs kubernetes and lock\.lease in the environment file/,
+      /watchdog.job needs kubernetes, and a Lease as the lock.*: lock: \{ lease: /,
     );
   });
 

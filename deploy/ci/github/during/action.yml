@@ -14,7 +14,7 @@
 #       command: argocd app sync shop --timeout 600 && argocd app wait shop --health --timeout 600
 #       command: helm upgrade shop ./chart --install --wait --timeout 10m
 #
-# Jobs take turns through `store:` in the environment file and `lock-timeout`. Within one repository, the job can also have
+# Jobs take turns through the environment's lock and `lock-timeout`. Within one repository, the job can also have
 # `concurrency: { group: firedrill-staging, cancel-in-progress: false }`, and a matrix `max-parallel: 1`.
 # Set credentials in the job's or this step's `env`, so that the cleanup has them too.
 name: firedrill during

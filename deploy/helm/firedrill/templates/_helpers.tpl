@@ -48,7 +48,7 @@ watchdog: { job: { namespace: {{ quote .Release.Namespace }}, image: {{ include 
 {{- end }}
 
 {{/*
-The user's environment file, with a lock and a watchdog if it has none. Its text is extended and never rewritten, because
+The user's environment file, with a watchdog if it has none, and a Lease in place of a lock in its store. Its text is extended and never rewritten, because
 Helm reads YAML 1.1, in which a notification's key `on` means true.
 */}}
 {{- define "firedrill.environment" -}}
@@ -60,16 +60,16 @@ Helm reads YAML 1.1, in which a notification's key `on` means true.
 {{- if not (and (kindIs "map" $given.kubernetes) (eq (toString $given.kubernetes.kubeconfig) "in-cluster")) -}}
 {{- fail "the scheduler reaches the cluster with its service account: in the environment file, set kubernetes.kubeconfig and kubernetes.context to in-cluster" -}}
 {{- end -}}
-{{- if not (hasKey $given "lock") -}}
+{{- if and (hasKey $given "store") (not (hasKey $given "lock")) -}}
 {{- $text = printf "%s\n%s" (trimSuffix "\n" $text) (include "firedrill.lockSetting" .) -}}
-{{- else if not (and (kindIs "map" $given.lock) $given.lock.lease) -}}
+{{- else if and (hasKey $given "lock") (not (and (kindIs "map" $given.lock) $given.lock.lease)) -}}
 {{- fail "the watchdog follows a run by its Lease: in the environment file, use lock.lease, or leave out lock" -}}
 {{- end -}}
 {{- if not (hasKey $given "watchdog") -}}
 {{- $text = printf "%s\n%s" (trimSuffix "\n" $text) (include "firedrill.watchdogSetting" .) -}}
 {{- end -}}
 {{- $extended := fromYaml $text -}}
-{{- if not (and $extended.lock $extended.watchdog) -}}
+{{- if not (and (or $extended.lock (not $extended.store)) $extended.watchdog) -}}
 {{- fail "lock and watchdog can't be added to the end of the environment file: write it as one YAML document, with each top-level key at the start of a line" -}}
 {{- end -}}
 {{ $text }}

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../../../runner/core/index.ts";
-import { addHold, releaseHolds, separate, type Lock, type LockStore } from "../../../../runner/recovery/index.ts";
+import {
+  addHold,
+  allPlacesOf,
+  releaseHolds,
+  separate,
+  type Lock,
+  type LockStore,
+} from "../../../../runner/recovery/index.ts";
 import { all } from "../../../e2e/sample.ts";
 import { afterTest, tempFolder } from "../../../scratch.ts";
 import { describeHolders, takeIn } from "./any-store.ts";
@@ -36,7 +43,8 @@ export function describeLock(name: string, newKeys: () => object | Promise<objec
     });
     beforeEach(async () => {
       [keys, here] = [await newKeys(), newMachine()];
-      store = Object.assign(lockOf(keys, here), { lookEveryMs: 100 });
+      store = lockOf(keys, here);
+      for (const place of [store, ...allPlacesOf(store)]) Object.assign(place, { lookEveryMs: 100 });
     });
 
     describeHolders(() => store);

@@ -7,6 +7,7 @@ import { recoveryWords as words } from "../../../../reports/words/left-runs.ts";
 import { realClock, type Clock } from "../../../../runner/core/clock.ts";
 import {
   addHold,
+  allPlacesOf,
   breakLock,
   brokenBy,
   freeDeadLock,
@@ -103,12 +104,15 @@ export function describeHolders(current: () => LockStore): void {
         await addHold(store.hold, { reason: "just now", by: "ada" }),
         store.change(decide)
       );
-      await assert.rejects(takeIn({ ...store, change }, "run-1"), /on hold: just now/);
+      await assert.rejects(takeIn({ ...allPlacesOf(store)[0]!, change }, "run-1"), /on hold: just now/);
       assert.equal(await store.read(), undefined);
     });
 
     it("allows only an undo if the hold can't be read", async () => {
-      const blind = { ...store, hold: { ...noHold, read: () => Promise.reject(new Error("no answer")) } };
+      const blind = {
+        ...allPlacesOf(store)[0]!,
+        hold: { ...noHold, read: () => Promise.reject(new Error("no answer")) },
+      };
       await assert.rejects(takeIn(blind, "run-1"), /no answer/);
       await (await takeIn(blind, "run-1", { restoring: true })).release();
     });

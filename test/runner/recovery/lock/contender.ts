@@ -2,7 +2,7 @@
 // checkout whose code it runs.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
-import type { Lock, LockStore } from "../../../../runner/recovery/index.ts";
+import type { EnvironmentLock, Lock } from "../../../../runner/recovery/index.ts";
 
 export type Order =
   | { readonly do: "open"; readonly keys: object; readonly variables: NodeJS.ProcessEnv; readonly uid?: number }
@@ -24,7 +24,7 @@ const loading = Promise.all([
 ]);
 
 let close = async (): Promise<void> => {};
-let store: LockStore;
+let store: EnvironmentLock;
 let lock: Lock;
 let pipe: string | undefined;
 
@@ -39,8 +39,10 @@ async function obey(order: Order): Promise<string> {
     close = () => world.close();
     store = lockStore(environment, world, clock);
     await store.read();
-    const { change } = store;
-    store.change = (decide) =>
+    // Released versions have one place.
+    const place = store.places?.[0] ?? store;
+    const { change } = place;
+    place.change = (decide) =>
       change((...seen) => {
         if (pipe !== undefined) readFileSync(pipe);
         pipe = undefined;

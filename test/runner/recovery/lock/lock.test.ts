@@ -7,13 +7,10 @@ import {
   addHold,
   fileStore,
   lockStanding,
-  lockStore,
   releaseHolds,
   type LockRecord,
   type LockStore,
 } from "../../../../runner/recovery/index.ts";
-import type { World } from "../../../../runner/platform/world.ts";
-import { sampleEnvironment } from "../../sample-platform.ts";
 import { noHold, takeIn } from "./any-store.ts";
 import { lockOf } from "./contenders.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
@@ -134,13 +131,5 @@ describe("the lock of an environment", () => {
     await (await takeIn(lockOf({ store: join(store, "not mounted"), lock }), "run-1")).release();
     await releaseHolds(lockOf({ store, lock }).hold, [hold]);
     assert.equal(await lockOf({ store }).hold.read(), undefined);
-  });
-
-  it("is separate for each platform", () => {
-    const [one, other] = ["a", "b"].map(
-      (name) =>
-        lockStore(sampleEnvironment({ name }), { variables: process.env, stores: {} } as World, realClock).where,
-    );
-    assert.notEqual(one, other);
   });
 });
