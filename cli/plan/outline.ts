@@ -3,7 +3,7 @@ import { expectationText } from "../../reports/words/expectations.ts";
 import { objectiveOf } from "../../reports/words/slos.ts";
 import { isKill, listed, roughTime, time, type Expectation, type Plan } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
-import { longestDrillMs, shortestDrillMs, withLag, type Prepared } from "../../runner/planning/index.ts";
+import { earlyUndoSlos, longestDrillMs, shortestDrillMs, withLag, type Prepared } from "../../runner/planning/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
 import { actsOf, uptimeSlos, type Scenario } from "../../scenarios/schema.ts";
 import { formOf } from "../../scenarios/slo-forms.ts";
@@ -37,8 +37,8 @@ export function expectationLines(expects: readonly Expectation[]): string[] {
   );
 }
 
-export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan): string[] {
-  const endsEarly = scenario.undoEarly === true && earlyUndoLines(scenario).length > 0;
+export function undoLines(scenario: Scenario, { faults, responses = [] }: Plan, environment: Environment): string[] {
+  const endsEarly = earlyUndoSlos(scenario, environment).length > 0;
   const byEnd = Map.groupBy([...faults, ...responses], (fault) => {
     const isResponse = responses.includes(fault);
     if (isKill(fault)) return isResponse ? "none" : "none; the platform has to recover by itself";
@@ -58,14 +58,15 @@ export function abortLines({ abort }: Scenario, { faults }: Plan): string[] {
   return abort.map(({ probe, badFor }) => `if probe "${probe}" fails for ${time(badFor)}; ${then}`);
 }
 
-export function earlyUndoLines(scenario: Scenario): string[] {
-  const names = uptimeSlos(scenario).map(({ name }) => `"${name}"`);
-  if (scenario.undoEarly === undefined || names.length === 0) return [];
-  return [
-    scenario.undoEarly
-      ? `the faults end as soon as ${names.join(" or ")} is broken; --no-undo-early keeps them`
-      : "off: the faults stay for their full time, even once an SLO is broken",
-  ];
+export function earlyUndoLines(scenario: Scenario, environment: Environment): string[] {
+  const names = earlyUndoSlos(scenario, environment).map(({ name }) => `"${name}"`);
+  if (names.length > 0)
+    return [
+      `the faults end as soon as ${names.join(" or ")} is broken${environment.protected ? ", because the environment is protected" : "; --no-undo-early keeps them"}`,
+    ];
+  return scenario.undoEarly === false && uptimeSlos(scenario).length > 0
+    ? ["off: the faults stay for their full time, even once an SLO is broken"]
+    : [];
 }
 
 export function durationLine(scenario: Scenario, { faults, responses = [] }: Plan, lagMs: number | undefined): string {

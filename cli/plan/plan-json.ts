@@ -2,13 +2,13 @@
 import { objectionText, refusalText, type PlannedFault } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { ProbeTrial } from "../../runner/execution/index.ts";
-import type { Prepared } from "../../runner/planning/index.ts";
+import { earlyUndoSlos, type Prepared } from "../../runner/planning/index.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import type { ResolvedName } from "./addresses.ts";
 import { withRemedies } from "./probe-trials.ts";
 
 export function planJson(
-  { name: drill, undoEarly }: Scenario,
+  scenario: Scenario,
   environment: Environment,
   prepared: Prepared & {
     readonly powers: readonly string[];
@@ -18,6 +18,8 @@ export function planJson(
   seed: number,
 ): string {
   const { planHash: hash, expects, untried, refusals, powers, lagMs, addresses, routes } = prepared;
+  const drill = scenario.name;
+  const undoEarly = earlyUndoSlos(scenario, environment).length > 0 || scenario.undoEarly;
   const warnings = warningsOf(prepared);
   const probes = withRemedies(prepared.probes ?? []);
   const inWords = (fault: PlannedFault) => ({ ...fault, objections: fault.objections.map(objectionText) });

@@ -219,6 +219,8 @@ export class StreamState {
   isLost = false;
   /** What is lost is its observer, and not what it asks. */
   hasLeft = false;
+  /** Since when its observer can't be reached. */
+  unreachableSince: number | undefined;
   /** The start of the first bad question since the last good answer. */
   badSince: number | undefined;
   /** The latest bad stretch that has ended: from `badSince` to the arrival of the good answer. */

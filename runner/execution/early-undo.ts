@@ -1,11 +1,11 @@
-import { uptimeSlos, type Scenario, type Slo } from "../../scenarios/schema.ts";
+import type { Scenario, Slo } from "../../scenarios/schema.ts";
 import { definitionOf } from "../../scenarios/slo-forms.ts";
 import { outageLimitMs, type Clock, type Plan } from "../core/index.ts";
 import { wallsOf } from "../environment/index.ts";
 import { letterOf, type EarlyBreach, type Entry, type Journal } from "../journal/index.ts";
 import { alreadyBroken } from "../judging/index.ts";
 import { undoMs, type Kinds } from "../kinds/index.ts";
-import { longestDrillMs, maxRecoveryMs, plannedStartMs, withLag } from "../planning/index.ts";
+import { earlyUndoSlos, longestDrillMs, maxRecoveryMs, plannedStartMs, withLag } from "../planning/index.ts";
 import type { World } from "../platform/index.ts";
 
 /** Judging holds up the probes, so it gets a small share of the time. */
@@ -79,7 +79,7 @@ export function watchSlos(input: EarlyUndoInput): void {
 }
 
 function slosToWatch({ scenario, world, isEager }: EarlyUndoInput): Slo[] {
-  if (!isEager) return scenario.undoEarly ? uptimeSlos(scenario) : [];
+  if (!isEager) return earlyUndoSlos(scenario, world.environment);
   return [...scenario.slos, ...wallsOf(world.environment).slos].filter(({ during }) => during !== "recovery");
 }
 
@@ -92,10 +92,11 @@ function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
       for (const { pending } of entry.calls) unanswered += pending;
       return unanswered > 0 || entry.calls.some(({ failed }) => Object.keys(failed).length > 0);
     }
+    if (entry.type === "events") return slos.some((slo) => slo.probe === entry.probe && isAboutEvents(slo));
     if (entry.type !== "observations") return false;
     const { probe, raw, t } = entry;
     const own = slos.filter((slo) => slo.probe === probe);
-    if (own.some((slo) => definitionOf(slo).brokenByGoodAnswers)) return true;
+    if (own.map(definitionOf).some((form) => form.brokenByGoodAnswers || form.expectsBadAnswers)) return true;
     const bad = raw.find(([, , letter, , , requests]) => letter === letterOf.bad || requests?.followUps);
     if (!bad) return false;
     if (!firstBadMs.has(probe)) firstBadMs.set(probe, bad[0]);
@@ -103,6 +104,12 @@ function breachFilter(slos: readonly Slo[]): (entry: Entry) => boolean {
       (slo) => slo.recoversWithin !== undefined || t - firstBadMs.get(probe)! >= (outageLimitMs(slo) ?? 0),
     );
   };
+}
+
+/** Duplicates, their order and their latency show in the records of events, even while every answer is good. */
+function isAboutEvents(slo: Slo): boolean {
+  const { needs, detects, brokenByGoodAnswers } = definitionOf(slo);
+  return (needs !== undefined && detects === undefined) || brokenByGoodAnswers === true;
 }
 
 /** The longest that an SLO's part of the run could become if the drill went on. */

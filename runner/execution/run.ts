@@ -7,6 +7,7 @@ import {
   type PhaseName,
   type RunNote,
 } from "../journal/index.ts";
+import { earlyUndoSlos } from "../planning/index.ts";
 import type { ObserverPool } from "../platform/index.ts";
 import { HealthChecker, TargetRecords, withOperatorPods } from "../targets/index.ts";
 import type { StreamState } from "./ask-repeatedly.ts";
@@ -215,7 +216,11 @@ async function goThroughPhases(
   watching.begin();
   hit.callers.begin();
   enter(journal, "inject");
-  const endConditions = watchStopConditions(input, streams, control.ending, (because) => {
+  const { environment } = input.world;
+  const guarding = [...scenario.abort, ...(environment.protected ? earlyUndoSlos(scenario, environment) : [])];
+  const probes = breaksNothing(scenario) ? [] : [...new Set(guarding.map(({ probe }) => probe))];
+  const guardingProbes = () => (hit.injector.isUnfinished() && !stopping.aborted ? probes : []);
+  const endConditions = watchStopConditions({ ...input, guardingProbes }, streams, control.ending, (because) => {
     // Whoever measures a deploy may be waiting for the exit code to roll it back.
     if (breaksNothing(scenario)) return control.end("aborted", because);
     control.abort(because);

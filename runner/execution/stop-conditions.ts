@@ -5,14 +5,24 @@ import type { StreamState } from "./ask-repeatedly.ts";
 import type { Recording } from "./record.ts";
 
 const lookEveryMs = 50;
+/** How long all observers of a probe may be out of reach while the faults depend on its answers. */
+const maxUnreachableMs = 10_000;
+
+interface StopConditionsInput extends Recording {
+  readonly scenario: Scenario;
+  readonly clock: Clock;
+  /** The probes that must be heard from, because their failures would end the faults. Empty once those are over. */
+  guardingProbes(): readonly string[];
+}
 
 /** Calls `onMet` for the first one that is met, unless `ending` is aborted by then. Returns a function that stops watching. */
 export function watchStopConditions(
-  { journal, words, scenario, clock }: Recording & { readonly scenario: Scenario; readonly clock: Clock },
+  input: StopConditionsInput,
   streams: readonly StreamState[],
   ending: AbortSignal,
   onMet: (because: Ending) => void,
 ): () => void {
+  const { journal, words, scenario, clock } = input;
   const startMs = clock.now();
   const troubleOf = (stream: StreamState, badForMs: number): Trouble[] => {
     const { badSince = Infinity, endedBad, why } = stream;
@@ -22,13 +32,24 @@ export function watchStopConditions(
     const wasMet = endedBad && endedBad.toMs > startMs && endedBad.toMs - endedBad.fromMs >= badForMs;
     return wasMet ? [stream.troubleWith("bad", endedBad.why)] : [];
   };
+  const failing = ({ probe, badFor }: Scenario["abort"][number]): Ending[] =>
+    streams
+      .flatMap((stream) => (stream.probe === probe ? troubleOf(stream, badFor) : []))
+      .map((trouble) => ({ code: "stop-condition", trouble, badForMs: badFor }));
+  // An outage that nobody can see must not keep the faults in force.
+  const unheard = (probe: string): Ending[] => {
+    const badForMs = Math.max(maxUnreachableMs, scenario.abort.find((one) => one.probe === probe)?.badFor ?? 0);
+    const own = streams.filter((stream) => stream.probe === probe);
+    const isUnheard = own.every(({ unreachableSince = Infinity }) => clock.now() - unreachableSince >= badForMs);
+    return own[0] && isUnheard
+      ? [{ code: "stop-condition", trouble: own[0].troubleWith("unknown", own[0].why), badForMs }]
+      : [];
+  };
   let takeBack = (): void => {};
   const look = (): void => {
     if (ending.aborted) return;
-    for (const { probe, badFor } of scenario.abort) {
-      const [trouble] = streams.flatMap((stream) => (stream.probe === probe ? troubleOf(stream, badFor) : []));
-      if (!trouble) continue;
-      const because: Ending = { code: "stop-condition", trouble, badForMs: badFor };
+    const [because] = [...scenario.abort.flatMap(failing), ...input.guardingProbes().flatMap(unheard)];
+    if (because) {
       journal.append("abort", { reason: words.ending(because), because });
       return onMet(because);
     }

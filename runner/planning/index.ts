@@ -54,3 +54,4 @@ export { eventRightsIn, eventRightsOf, examineEvents } from "./event-rights.ts";
 export { toleranceInWords } from "./tolerance.ts";
 export { currentRefusals } from "./edited-policy.ts";
 export { noRequestsWarning } from "./required-requests.ts";
+export { earlyUndoSlos } from "./early-undo-slos.ts";

@@ -12,7 +12,7 @@ import {
   type Refusal,
   type Target,
 } from "../core/index.ts";
-import { hasLimitsKey, type Environment } from "../environment/index.ts";
+import { hasLimitsKey, hasLocalLock, sharedLockLine, type Environment } from "../environment/index.ts";
 import { kubectl } from "../platform/index.ts";
 import { missingBounds } from "./limits.ts";
 
@@ -31,10 +31,15 @@ interface SafeguardsInput {
 export async function safeguardRefusals(input: SafeguardsInput): Promise<Refusal[]> {
   const { scenario, environment, plan } = input;
   const changes = [...(breaksNothing(scenario) ? [] : plan.faults), ...(plan.responses ?? [])];
+  const unlocked = changes.length === 0 ? [] : asRefusals("environment", withoutSharedLock(environment));
   // Nobody knows what is behind a URL, so `traffic` is both the opt-in and the limit of a load that is sent there.
-  if (environment.enter || changes.every(({ surge, loadedPods }) => surge && !loadedPods)) return [];
+  if (environment.enter || changes.every(({ surge, loadedPods }) => surge && !loadedPods)) return unlocked;
   const unbounded = missingBounds(environment).length === 0 ? [] : [withoutBounds(environment, await input.propose())];
-  return [...asRefusals("environment", [...unnamedCluster(input), ...unbounded]), ...unlimitedKinds(environment, plan)];
+  return [
+    ...unlocked,
+    ...asRefusals("environment", [...unnamedCluster(input), ...unbounded]),
+    ...unlimitedKinds(environment, plan),
+  ];
 }
 
 /** The refusal for an environment without `limits` or `optIn`, which ends with the YAML to copy into its file. */
@@ -46,6 +51,18 @@ export function withoutBounds(environment: Environment, proposal: string): Reaso
   const isOnlyComments = proposal.split("\n").every((line) => line === "" || line.startsWith("#"));
   if (isOnlyComments) return { summary, message: `${summary}; ${proposal.replace(/^# /, "").trimEnd()}` };
   return { summary, message: `${summary}; add this to ${fileOf(environment)}${replaces}:\n${proposal}` };
+}
+
+/** With a lock on one machine, no colleague could stop a drill in production, or hold it during an incident. */
+function withoutSharedLock(environment: Environment): Reason[] {
+  if (!environment.protected || environment.enter || !hasLocalLock(environment)) return [];
+  const summary = `environment ${environment.name} is protected, but its lock is on this machine alone`;
+  return [
+    {
+      summary,
+      message: `${summary}, so nobody else could stop this drill; add this to ${fileOf(environment)}, with a place that your team shares:\n  ${sharedLockLine(environment)}\n`,
+    },
+  ];
 }
 
 /** AWS's account and etcd's cluster id are required by the file's schema. */

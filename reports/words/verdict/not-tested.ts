@@ -61,7 +61,7 @@ export function notTestedField(run: RunFacts, result: Result): string[] {
   );
 }
 
-function cutShort({ run: { undoneEarly, outcome }, faults, plan, scenario }: RunFacts): Maybe[] {
+function cutShort({ run: { undoneEarly, outcome }, faults, plan, scenario, environment }: RunFacts): Maybe[] {
   const unfinished = (outcome === "finished" ? [] : (plan?.faults ?? [])).map(({ id, targets, rolling }) => {
     const done = faults.filter((fault) => idInDrill(fault) === id).length;
     const left = targets.length - done;
@@ -76,7 +76,7 @@ function cutShort({ run: { undoneEarly, outcome }, faults, plan, scenario }: Run
   return [
     ...unfinished,
     undoneEarly &&
-      `the rest of the drill, which was ended after ${roughTime(undoneEarly.atMs)} because it was already broken${scenario.undoEarly ? "; add --no-undo-early to run all of it" : ""}`,
+      `the rest of the drill, which was ended after ${roughTime(undoneEarly.atMs)} because it was already broken${scenario.undoEarly && !environment.protected ? "; add --no-undo-early to run all of it" : ""}`,
     skipped.length > 0 &&
       `${skipped.length === 1 ? "fault" : "faults"} ${listedInProse(skipped.map(({ id }) => `“${id}”`))}, which the run did not reach`,
   ];

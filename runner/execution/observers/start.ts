@@ -146,6 +146,7 @@ export async function startObservers(input: ObserversInput): Promise<StreamState
         if ((starts += 1) > 1) note({ code: "observer-replaced", name: observer });
       },
       silent(why) {
+        for (const { state } of streams.values()) state.unreachableSince = why === undefined ? undefined : clock.now();
         if (why === undefined) return note({ code: "observer-back", name: observer });
         note({ code: "observer-silent", name: observer, why });
         for (const { state } of streams.values()) state.observe(clock.now(), clock.now(), "unknown", why);

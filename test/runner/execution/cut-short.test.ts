@@ -13,6 +13,7 @@ interface Shop {
   readonly lingersMs?: number;
   /** Its answer to the n-th request under the fault; an error by default. */
   readonly faulted?: (n: number) => "ok" | "5xx" | "hang";
+  readonly isProtected?: boolean;
   readonly interruptAtMs?: number;
   readonly service?: Service;
 }
@@ -25,7 +26,7 @@ const comesBack = slo({ name: "it comes back", recoversWithin: 15_000 });
 /** A drill with 20 requests a second, and each of them as the server saw it, counted from the first that failed. */
 async function ran(
   drill: Partial<Scenario>,
-  { lingersMs = 0, faulted = () => "5xx", interruptAtMs, service = new Service() }: Shop = {},
+  { lingersMs = 0, faulted = () => "5xx", interruptAtMs, isProtected = false, service = new Service() }: Shop = {},
 ) {
   const served: { atMs: number; isOk: boolean }[] = [];
   const shop = { ...http.schema.parse({ url: "http://shop/" }), kind: "http", rate: 20, every: 250, timeout: 3_000 };
@@ -41,7 +42,11 @@ async function ran(
     },
     {
       probes: { http },
-      environment: { traffic: { hosts: ["shop"], maxRate: "100/s", maxRequests: 1e6 } },
+      ...(isProtected && { allowProtected: "production" }),
+      environment: {
+        ...(isProtected && { name: "production", protected: true, store: "/mnt/team" }),
+        traffic: { hosts: ["shop"], maxRate: "100/s", maxRequests: 1e6 },
+      },
       world(clock) {
         let [count, downUntilMs] = [0, -Infinity];
         const sender: HttpClient["sender"] = () => ({
@@ -136,6 +141,41 @@ describe("a drill with undoEarly", () => {
       assert.equal(run.undoneEarly, undefined);
       assert.ok(faults[0]!.undone!.atMs >= 8_000);
     });
+});
+
+describe("a drill in a protected environment", () => {
+  const certainAfter: readonly (readonly [Partial<Slo>, ms: number])[] = [
+    [{ always: true }, 0],
+    [{ longestOutage: 2_000 }, 2_000],
+    [{ recoversWithin: 3_000 }, 3_000],
+    [{ errorBudget: { slo: 0.9, window: 300_000, spend: 0.1 } }, 3_000],
+    [{ availability: 0.9 }, 6_000],
+  ];
+  for (const [form, ms] of certainAfter)
+    it(`ends the outage once ${JSON.stringify(form)} is lost, although the drill says not to`, async () => {
+      const service = new Service();
+      const faults = [fault, { ...fault, id: "later", at: 20_000, for: 1_000 }];
+      const drill = { undoEarly: false, limits: { quorumLoss: "expected" as const }, faults, slos: [slo(form)] };
+      const { verdict, downMs } = await ran(drill, { isProtected: true, service });
+      assertBetween(downMs, ms, ms + 3_000);
+      assert.deepEqual([verdict.value, service.log], ["broken", ["inject f", "undo f"]]);
+      assert.doesNotMatch(verdictText(verdict), /--no-undo-early/);
+    });
+
+  it("ends its fault once an alert is certain to be late, or something answers that never may", async () => {
+    for (const form of [{ firesWithin: 3_000 }, { never: true as const, during: "fault" as const }]) {
+      const { verdict, faults } = await ran({ slos: [slo(form)] }, { isProtected: true, faulted: () => "ok" });
+      assert.equal(verdict.value, "broken");
+      assertBetween(faults[0]!.undone!.atMs, 0, 5_000);
+    }
+  });
+
+  it("keeps its fault while no SLO is lost", async () => {
+    const slos = [{ ...staysUp, outageUntilUndo: "expected" as const }, slo({ name: "b", recoversWithin: 40_000 })];
+    const { run, faults } = await ran({ slos }, { isProtected: true });
+    assert.equal(run.undoneEarly, undefined);
+    assert.ok(faults[0]!.undone!.atMs >= 30_000);
+  });
 });
 
 describe("a run that a stop condition aborted", () => {

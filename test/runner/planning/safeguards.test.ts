@@ -31,6 +31,14 @@ async function refusals(keys: object, fault: PlannedFault, inventory: Inventory 
 describe("an environment file", () => {
   const kill = faultOn([member]);
 
+  it("that is protected lets nothing be hit without a shared lock, and is given the line to add", async () => {
+    const keys = { protected: true, optIn, limits: { instances: 1 } };
+    const onlyAws = { ...keys, etcd: undefined };
+    assert.match((await refusals(onlyAws, kill)).join(), /its lock is on this machine alone.*\n {2}store: s3:/);
+    assert.deepEqual(await refusals({ ...onlyAws, store: "/mnt/team" }, kill), []);
+    assert.deepEqual(await refusals(keys, kill), [], "etcd keeps the lock");
+  });
+
   it("without limits or an opt-in lets nothing be hit, and is given the lines to add", async () => {
     const [both] = await refusals({}, kill);
     assert.match(both!, /has no limits and no optIn, .*:\nlimits:\n {2}instances: 1\n$/);
