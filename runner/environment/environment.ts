@@ -37,7 +37,9 @@ export const environmentSchema = z
     protected: z
       .boolean()
       .default(false)
-      .describe("Refuses drills that do more than observe, unless you give its name: `--allow-protected <name>`. Their lock must be shared, and their faults end as soon as an SLO is lost")
+      .describe(
+        "Refuses drills that do more than observe, unless you give its name: `--allow-protected <name>`. Their lock must be shared, and their faults end as soon as an SLO is lost",
+      )
       .register(keys, { is: "plain" }),
     requireApproval: approvalSchema
       .optional()
