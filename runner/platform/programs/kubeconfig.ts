@@ -172,7 +172,9 @@ function kubeconfigText(
       user: add(users, context["user"], user),
     },
   }));
-  for (const [name, cluster] of live?.clusters ?? []) clusters.getOrInsert(name, cluster);
+  // A program may name an entry that no context uses. The cluster of a context that was left out must not come back.
+  const used = new Set([...(live?.contexts.values() ?? [])].map(({ cluster }) => cluster));
+  for (const [name, cluster] of live?.clusters ?? []) if (!used.has(cluster)) clusters.getOrInsert(name, cluster);
   for (const [name, user] of live?.users ?? []) if (user !== omitted) users.getOrInsert(name, user);
   const config = {
     apiVersion: "v1",
