@@ -110,7 +110,7 @@ export const limitsSchema = z.strictObject({
     .describe(
       "Roles that may be hit although no fault selects them, such as machines in a subnet that is cut off; use `pods` for pods in that subnet whose nodes are elsewhere, and `databases`, `caches`, `nat-gateways`, `aws-services`, `managed-instances` or `unknown-owners` for what else is there",
     ),
-  pods: z.int().min(0).optional().describe("How many pods may be hit"),
+  pods: z.int().min(0).optional().describe("How many pods may be hit, including those that go down with a machine"),
   podsOfWorkload: replicaLimit.describe(
     "How many pods of any one workload may be missing at once, including those that were not ready before the drill; by default all but one",
   ),
@@ -118,12 +118,16 @@ export const limitsSchema = z.strictObject({
     .literal("all")
     .optional()
     .describe(
-      "Lifts the drill's `podsOfWorkload` for Jobs, and for workloads that no fault or probe selects by `owner` or `labels`, such as the others on a drained node. The environment's limit still applies",
+      "Lifts the drill's `podsOfWorkload` for Jobs, and for workloads that no fault or probe selects by `owner` or `labels`, such as the others on a drained node. The environment's limit still applies, and only the environment can let such a workload lose its last pod",
     ),
-  nodes: z.int().min(0).optional().describe("How many nodes may be hit"),
+  nodes: z.int().min(0).optional().describe("How many nodes may be hit, including the machines that are nodes"),
   databases: z.int().min(0).optional().describe("How many RDS instances and clusters may be hit"),
   caches: z.int().min(0).optional().describe("How many ElastiCache shards may be hit"),
-  tasks: z.int().min(0).optional().describe("How many ECS tasks may be hit"),
+  tasks: z
+    .int()
+    .min(0)
+    .optional()
+    .describe("How many ECS tasks may be hit, including those that go down with a machine"),
   tasksOfService: replicaLimit.describe(
     "How many tasks of any one ECS service may be missing at once, including those that were missing before the drill; by default all but one",
   ),

@@ -27,7 +27,7 @@ export async function kubernetesPart(file: string | true, options: OptionsOf<typ
   if (own && named.length === 0 && cluster.pods.length === 0)
     throw new ExpectedError(`namespace ${own[0]} of context ${context} has no pods; name yours with --namespace`);
   const meshes = findMeshes(cluster, namespaces);
-  const hasControlPlane = meshes.namespaces.length > 0;
+  const exemptWorkloads = [...meshes.workloads];
   const extraNamespaces = meshes.namespaces.filter((name) => !namespaces.includes(name));
   const [first] = namespaces;
   return {
@@ -35,9 +35,10 @@ export async function kubernetesPart(file: string | true, options: OptionsOf<typ
     name: own ? `${context}-${first}` : context,
     saw: [clusterInWords(cluster, namespaces), ...meshes.saw],
     allows: [
-      hasControlPlane
-        ? `up to ${maxPods} pods that you opt in, even all of a workload, as drills on the mesh's control plane need; no nodes`
-        : `up to ${maxPods} pods that you opt in, and at most half of a workload other than a Job; no nodes`,
+      `up to ${maxPods} pods that you opt in, and at most half of a workload other than a Job; no nodes`,
+      ...(exemptWorkloads.length > 0
+        ? ["all pods of the mesh's own workloads, as drills on its control plane need"]
+        : []),
       ...(first === undefined
         ? []
         : [
@@ -56,7 +57,9 @@ export async function kubernetesPart(file: string | true, options: OptionsOf<typ
       limits: {
         pods: maxPods,
         nodes: 0,
-        ...(hasControlPlane ? { podsOfWorkload: "all" } : { podsOfWorkload: "50%", podsOfOtherWorkloads: "all" }),
+        podsOfWorkload: "50%",
+        podsOfOtherWorkloads: "all",
+        ...(exemptWorkloads.length > 0 && { exemptWorkloads }),
       },
       ...(first !== undefined && {
         traffic: { hosts: namespaces.map((name) => `*.${name}.svc`), maxRate, maxRequests: 5_000_000 },

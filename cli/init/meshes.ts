@@ -6,6 +6,8 @@ interface FoundMeshes {
   readonly saw: readonly string[];
   /** Those of the control planes that serve the pods. */
   readonly namespaces: readonly string[];
+  /** The workloads of those control planes: `linkerd/deployment/linkerd-identity`. */
+  readonly workloads: readonly string[];
 }
 
 /** The meshes that the pods of these namespaces are in. The pods show that even if the control plane is hidden. */
@@ -17,15 +19,20 @@ export function findMeshes({ pods, workloads }: Cluster, namespaces: readonly st
     ({ kind }) => kind,
   );
   const used = [...byKind].map(([kind, members]) => {
-    const places = controlPlaneNamespaces(members.flatMap((member) => meshesServing(member, installed)));
+    const serving = members.flatMap((member) => meshesServing(member, installed));
+    const places = controlPlaneNamespaces(serving);
     const where = places.length > 0 ? `is in ${listed(places, 5)}` : "can't be seen";
     const share = `${members.length} of ${count(own.length, "pod")}`;
-    return { places, line: `${meshFacts[kind].title} on ${share}; its control plane ${where}` };
+    return { serving, places, line: `${meshFacts[kind].title} on ${share}; its control plane ${where}` };
   });
   const unused = installed.map(
     ({ kind, namespace }) => `${meshFacts[kind].title} in ${namespace}, on none of your pods`,
   );
+  const parts = used
+    .flatMap(({ serving }) => serving)
+    .flatMap(({ discovery, identity, injector }) => [discovery, identity, injector].flatMap((one) => one ?? []));
   return {
+    workloads: [...new Set(parts.map(({ namespace, ref }) => `${namespace}/${ref}`))].sort(),
     saw: used.length > 0 ? used.map(({ line }) => line) : [...new Set(unused)],
     namespaces: [...new Set(used.flatMap(({ places }) => places))],
   };

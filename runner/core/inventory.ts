@@ -1,3 +1,5 @@
+import type { ManagedResource } from "./managed.ts";
+
 /** The platform as its APIs report it at one moment. */
 export interface Inventory {
   /** The ids of the managed and external targets that earlier faults hit. Faults list those themselves, and leave these out. */
@@ -14,6 +16,10 @@ export interface Inventory {
    * ids, and the instances above. Absent without `reach`.
    */
   readonly machines?: readonly Instance[];
+  /** The ECS tasks that run on EC2 instances; absent if they weren't read. */
+  readonly hostedTasks?: readonly ManagedResource[];
+  /** If IAM denied reading the tasks: the ids of the instances that may have some. */
+  readonly tasksHiddenOn?: readonly string[];
   /** The environment lists machines, and `machines` is absent for want of `reach`. For messages. */
   readonly lacksReach?: true;
   /** The environment's `aws.scope`, for messages. Absent without one. */
@@ -217,6 +223,8 @@ export interface Node {
   readonly instanceId: string | undefined;
   /** On the cluster's internal network; absent if not reported. */
   readonly address?: string;
+  /** That of its kernel; absent if not reported. */
+  readonly bootId?: string;
   /** The label topology.kubernetes.io/zone; `''` when there is none. */
   readonly zone: string;
   readonly ready: boolean;
@@ -273,6 +281,8 @@ export interface Pod extends Ownership {
   readonly isStopped?: true;
   /** The mirror of a static pod, which only its node's kubelet can stop. */
   readonly mirror: boolean;
+  /** For a mirror: the uid by which the kubelet knows the static pod. */
+  readonly staticUid?: string;
   /** It can't stand in for another pod: it is static, or runs to completion like a Job's. */
   readonly apart?: true;
   readonly hostNetwork: boolean;

@@ -63,6 +63,13 @@ export interface FaultPlan {
    * targets too.
    */
   readonly bystanders?: readonly Target[];
+  /**
+   * The machines that it hits, or whose processes it hits, keep running their pods and tasks. Without this, the guard
+   * counts those machines' nodes, pods and tasks as down.
+   */
+  readonly sparesHosts?: true;
+  /** With `sparesHosts`: the uids of the pods that go down nevertheless, such as the one that a process belongs to. */
+  readonly podsHit?: readonly string[];
   /** The names of what is hit without being a target, such as a database in a subnet. Nothing proves these back. */
   readonly alsoHit?: readonly string[];
   /** It raises the rate of a probe. */
@@ -259,6 +266,8 @@ export interface PlannedFault extends FaultPlan, FaultRef {
   readonly repeat?: Repeats;
   /** As its kind declares it. */
   readonly sparesZone?: true;
+  /** The platform has recovered from it, so only what it destroyed still counts, and no zone is lost to it. */
+  readonly isOver?: true;
   /** For a fault without `for`: how long it stays in force so that its SLOs can be judged. */
   readonly hold?: { readonly minMs: number; readonly maxMs: number };
   /** For a fault with a tolerance: the longest time from the start of its injection until the platform has caught up. */

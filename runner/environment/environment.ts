@@ -208,8 +208,18 @@ export const environmentSchema = z
       .omit({ bystanders: true, namespaces: true })
       .extend({
         podsOfOtherWorkloads: limitsSchema.shape.podsOfOtherWorkloads.describe(
-          "Exempts from `podsOfWorkload` here: Jobs, and the workloads that a drill doesn't name and only evicts by draining their node",
+          "Exempts from `podsOfWorkload` here: Jobs, and the workloads that a drill doesn't name and only evicts by draining their node, as long as each keeps a ready pod",
         ),
+        exemptWorkloads: z
+          .array(
+            z.string().regex(/^[a-z\d*-]+\/(\*|[a-z\d*.-]+\/[a-z\d*.-]+)$/, {
+              error: "give namespace/kind/name, such as shop/deployment/web",
+            }),
+          )
+          .optional()
+          .describe(
+            "Workloads that may lose all their pods here, whatever `podsOfWorkload` says, such as `shop/deployment/reports` or `linkerd/*`",
+          ),
         quorumLoss: z
           .literal("never", { error: "give never, or leave it out" })
           .optional()

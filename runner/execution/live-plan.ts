@@ -15,6 +15,7 @@ import {
   discover,
   droppedSincePlan,
   focusOf,
+  hostNeeds,
   longestFaultMs,
   namespacesHit,
   needsWholeRegion,
@@ -74,14 +75,16 @@ export async function planLive(spec: FaultSpec, input: LivePlanInput): Promise<L
   const { scenario, world, clock, kinds, step, signal } = input;
   if (isResponse(spec, scenario)) return planResponse(spec, input);
   const { environment } = world;
+  const planned = input.plan.faults.find(({ id }) => id === spec.id);
+  const { hitsNodes, hostedTasks } = hostNeeds(planned, input.inventory);
   // The guard's totals include what earlier faults have hit in other namespaces.
   const needs = {
-    ...needsOf({ faults: [spec] }, kinds),
+    kubernetes: hitsNodes || needsOf({ faults: [spec] }, kinds).kubernetes,
+    hostedTasks,
     namespaces: namespacesHit(scenario, kinds, environment),
     focus: focusOf(input),
     wholeRegion: needsWholeRegion([spec], kinds),
   };
-  const planned = input.plan.faults.find(({ id }) => id === spec.id);
   for (let attempt = 1; ; attempt += 1) {
     const lookedMs = clock.now();
     const { identity, inventory } = await discover(world, clock, needs, signal);

@@ -1,4 +1,5 @@
 import {
+  isManaged,
   machineOfNode,
   ownerLabelsOf,
   ownerRefsOf,
@@ -10,15 +11,17 @@ import {
   type Instance,
   type Inventory,
   type Labels,
+  type Node,
   type PlannedFault,
   type Pod,
   type Target,
   type Workload,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { isNodeOf, isOwnPod, machinesIn, targetOf } from "../kinds/index.ts";
+import { isNodeOf, machinesIn, targetOf } from "../kinds/index.ts";
 import { allMachines, listedMachines, membersByPod } from "../platform/index.ts";
 import { indexPods } from "../targets/index.ts";
+import { allHarmed, harmOf, hostOf, withUnknownPods, type Harmed } from "./harm.ts";
 
 /** A resource that a fault touches: a target, or something that goes down with one. */
 export interface AffectedResource {
@@ -45,17 +48,19 @@ interface AffectedResources {
   readonly things: readonly AffectedResource[];
   /** Machines whose pods are unknown. */
   readonly opaque: readonly string[];
+  /** The databases, caches and tasks, which have rules of their own. */
+  readonly managed: readonly Harmed[];
 }
 
-export function affectedBy(
-  { targets, bystanders = [], loadedPods = [], groups = [], resources = [] }: PlannedFault,
-  seen: Inventory,
-  environment: Environment,
-): AffectedResources {
+/** The fault's harm, with the names and marks by which `deny` and `optIn` know each part, and all that owns it. */
+export function affectedBy(fault: PlannedFault, seen: Inventory, environment: Environment): AffectedResources {
+  const { bystanders = [], loadedPods = [], groups = [], resources = [] } = fault;
   // Without `reach`, an inventory lacks the machines that the environment lists, but `deny` may still name them.
   const inventory =
     seen.machines || !environment.machines ? seen : { ...seen, machines: allMachines({ environment }, seen.instances) };
-  const all = new Map([...targets, ...bystanders, ...loadedPods].map((target) => [target.id, target]));
+  const harm = harmOf(fault, inventory);
+  const own = [...fault.targets, ...bystanders, ...loadedPods];
+  const all = new Map(own.map((target) => [target.id, target]));
   const { kubernetes } = inventory;
   const things = [...all.values()].flatMap((target): readonly AffectedResource[] => {
     switch (target.kind) {
@@ -95,7 +100,14 @@ export function affectedBy(
       case "group":
         return [{ ...groupThing(target.name, inventory), marks: target.tags }];
       case "eks-cluster":
-        return clusterThings(target, inventory);
+        return [
+          {
+            kind: "eks-cluster",
+            says: `EKS cluster ${target.name}`,
+            names: [target.name, target.id],
+            marks: target.tags,
+          },
+        ];
       case "interface":
         return [
           {
@@ -118,37 +130,55 @@ export function affectedBy(
         return workloadThings(target, kubernetes);
     }
   });
-  // A node that doesn't name its machine could be any of them.
-  const isSeen = (target: Target): boolean =>
-    kubernetes !== undefined &&
-    (kubernetes.nodes.every(({ instanceId }) => instanceId !== undefined) ||
-      kubernetes.nodes.some((node) => isNodeOf(target, node)));
-  const machines = [...all.values()].filter((target) =>
-    target.kind === "eks-cluster"
-      ? !kubernetes || kubernetes.namespaced
-      : target.kind === "instance" && !isSeen(target),
-  );
   const named = groups.map((name) => groupThing(name, inventory));
   for (const { kind, id, name, tags } of resources)
     named.push({ kind, says: `${kind.replace("-", " ")} ${name}`, names: [name, id], marks: tags });
   const hosts = [...all.values()].flatMap((target) => hostThings(target, inventory));
-  return { things: withoutDoubles([...things, ...named, ...hosts]), opaque: machines.map(({ name }) => name) };
+  const dependents = allHarmed(harm).filter(({ goesWith }) => goesWith !== undefined);
+  return {
+    things: withoutDoubles([
+      ...things,
+      ...dependents.flatMap((one) => dependentThings(one, inventory)),
+      ...named,
+      ...hosts,
+    ]),
+    opaque: withUnknownPods(harm, inventory).map(({ name }) => name),
+    managed: [...fault.targets, ...dependents].filter(isManaged),
+  };
+}
+
+/** A node or a pod that goes with a machine. */
+function dependentThings({ kind, id }: Target, { kubernetes }: Inventory): AffectedResource[] {
+  if (kind === "pod")
+    return [{ ...podThing(undefined, indexPods(kubernetes).byUid.get(id), kubernetes), because: "instance" }];
+  return kind === "node"
+    ? [
+        nodeThing(
+          kubernetes!.nodes.find(({ uid }) => uid === id)!,
+          "instance",
+        ),
+      ]
+    : [];
+}
+
+function nodeThing({ name, uid, labels }: Node, because: "instance" | "process"): AffectedResource {
+  return { kind: "node", says: `node ${name}`, names: [name, uid], marks: labels, because };
 }
 
 /** The group and the node of the machine that a process, an etcd member or a node runs on. */
 function hostThings(target: Target, inventory: Inventory): AffectedResource[] {
-  const host = hostOf(target, inventory);
-  return (host ? machineThings(host, inventory) : [])
-    .filter(({ kind }) => kind === "group" || kind === "node")
-    .map((thing) => ({ ...thing, because: "process" }));
+  const host = machineUnder(target, inventory);
+  if (!host) return [];
+  const groups = machineThings(host, inventory).filter(({ kind }) => kind === "group");
+  const nodes = inventory.kubernetes?.nodes.filter((node) => isNodeOf(host, node)) ?? [];
+  return [
+    ...groups.map((group) => ({ ...group, because: "process" as const })),
+    ...nodes.map((node) => nodeThing(node, "process")),
+  ];
 }
 
-function hostOf(target: Target, inventory: Inventory): Target | undefined {
-  if (target.kind === "process") {
-    const { machine = target.id } = target;
-    const name = machinesIn(inventory).instances.find(({ id }) => id === machine)?.name ?? machine;
-    return { ...target, kind: "instance", id: machine, name };
-  }
+function machineUnder(target: Target, inventory: Inventory): Target | undefined {
+  if (target.kind === "process") return hostOf(target, inventory);
   const isOnMachine = target.kind === "node" || (target.kind === "member" && !podOfMember(target, inventory));
   const machine = isOnMachine ? machineOf(target, inventory) : undefined;
   return machine && targetOf(machine, inventory);
@@ -175,7 +205,6 @@ function podOfMember({ id }: Target, inventory: Inventory): Pod | undefined {
 }
 
 function machineThings(target: Target, inventory: Inventory): AffectedResource[] {
-  const { kubernetes } = inventory;
   const instance = machinesIn(inventory).instances.find(({ id }) => id === target.id);
   const names = [
     target.id,
@@ -183,7 +212,6 @@ function machineThings(target: Target, inventory: Inventory): AffectedResource[]
     ...(instance ? [instance.name, shortName(instance.name)] : [target.host ?? target.name]),
   ];
   const group = instance?.group ?? target.group;
-  const nodes = kubernetes?.nodes.filter((node) => isNodeOf(target, node)) ?? [];
   return [
     {
       kind: "instance",
@@ -193,31 +221,6 @@ function machineThings(target: Target, inventory: Inventory): AffectedResource[]
       ...(target.roles.includes(unknownOwner) && { hasUnknownOwner: true }),
     },
     ...(group === undefined ? [] : [{ ...groupThing(group, inventory), because: "instance" as const }]),
-    ...nodesWithPods(nodes, kubernetes),
-  ];
-}
-
-function nodesWithPods(nodes: Cluster["nodes"], kubernetes: Cluster | undefined): AffectedResource[] {
-  // Our own pods come and go between a plan and its run.
-  const pods = kubernetes?.pods.filter((pod) => !isOwnPod(pod) && nodes.some(({ name }) => name === pod.node)) ?? [];
-  return [
-    ...nodes.map(({ name, uid, labels }) => ({
-      kind: "node" as const,
-      says: `node ${name}`,
-      names: [name, uid],
-      marks: labels,
-      because: "instance" as const,
-    })),
-    ...pods.map((pod) => ({ ...podThing(undefined, pod, kubernetes), because: "instance" as const })),
-  ];
-}
-
-/** A cluster, with its nodes and pods in the target's zone. They are guarded as if their machines were hit. */
-function clusterThings({ name, id, zone, tags }: Target, { kubernetes }: Inventory): AffectedResource[] {
-  const nodes = kubernetes?.nodes.filter((node) => node.zone === zone) ?? [];
-  return [
-    { kind: "eks-cluster", says: `EKS cluster ${name}`, names: [name, id], marks: tags },
-    ...nodesWithPods(nodes, kubernetes),
   ];
 }
 

@@ -1,23 +1,28 @@
 /** Whether a fault stays within the namespaces that the environment and the drill allow. */
 import type { Scenario } from "../../scenarios/schema.ts";
-import { entryOf, faultWould, listed, matchesPattern, type Objection, type PlannedFault } from "../core/index.ts";
+import { entryOf, faultWould, listed, matchesPattern, type Objection } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { cutOffPods } from "./blast-radius.ts";
+import { allHarmed, goesDown, type Harm } from "./harm.ts";
 
-/** Why a fault or a response may not touch its targets' namespaces, and what would allow it. */
+/** Why a fault may not take down pods in these namespaces, and what would allow it. */
 export function namespaceRefusals(
-  fault: PlannedFault,
+  harm: Harm,
   { limits, faults }: Pick<Scenario, "limits" | "faults">,
   environment: Environment,
 ): Objection[] {
   const { namespaces, extraNamespaces = [] } = environment.kubernetes ?? {};
   if (!namespaces) return [];
-  const { id } = fault;
-  const targets = [...fault.targets, ...cutOffPods(fault), ...(fault.loadedPods ?? [])];
+  const { fault } = harm;
+  const { id, loadedPods = [] } = fault;
+  const targets = [...allHarmed(harm).filter(goesDown), ...loadedPods];
+  // A drill can't know what runs on a machine, so the environment alone decides about those pods.
+  const aimedAt = new Set(targets.flatMap((one) => ("goesWith" in one ? [] : one.namespace)));
   // A drill can't know where a mesh is installed: selecting one of its parts adds the namespaces that this leads to.
   const { mesh, namespace: named } = entryOf(fault, faults)?.select ?? {};
   const isAdded = (name: string): boolean =>
-    limits.namespaces?.includes(name) === true || (mesh !== undefined && named !== undefined && name !== named);
+    !aimedAt.has(name) ||
+    limits.namespaces?.includes(name) === true ||
+    (mesh !== undefined && named !== undefined && name !== named);
   const isAllowed = (name: string): boolean =>
     namespaces.includes(name) || (isAdded(name) && isExtra(name, extraNamespaces));
   const outside = targets.filter(({ namespace }) => namespace !== undefined && !isAllowed(namespace));

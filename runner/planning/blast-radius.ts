@@ -1,7 +1,9 @@
 import {
   hasKind,
   listed,
+  managedKinds,
   maxWeightOf,
+  type BlastRadius,
   type Cluster,
   type GroupMember,
   type Inventory,
@@ -11,7 +13,41 @@ import {
 } from "../core/index.ts";
 import { machinesIn } from "../kinds/index.ts";
 import { membersThere, unitsOf } from "../platform/index.ts";
-import { indexPods, isReady, ownerKey, ownerOfPod, type Unproven } from "../targets/index.ts";
+import { indexPods, isReady, ownerKey, ownerKeyOf, ownerOfPod, type Unproven } from "../targets/index.ts";
+import { allHarmed, atOnceByOwner, goesDown, inTotal, type Harm, type Harmed } from "./harm.ts";
+
+/**
+ * The totals of these harms. If another tool draws the targets, all candidates count towards lost zones, but only the
+ * worst draw towards the rest.
+ *
+ * @param inventory as it was before anything of the drill was broken
+ */
+export function blastRadiusOf(harms: readonly Harm[], inventory: Inventory): Omit<BlastRadius, "etcdMembersDown"> {
+  const total = (counts: (one: Harmed) => boolean, idOf = ({ id }: Harmed): string | undefined => id): number =>
+    new Set(harms.flatMap((harm) => inTotal(harm, counts).filter(counts).map(idOf))).size;
+  const down = (kind: Target["kind"]): number => total((one) => one.kind === kind && goesDown(one));
+  const faults = harms.map(({ fault }) => fault);
+  const others = {
+    pods: down("pod") + faults.flatMap(({ targets }) => targets).reduce((sum, { takes = 0 }) => sum + takes, 0),
+    nodes: total(isNode, ({ node }) => node),
+    meshPods: Math.max(0, ...faults.map(({ meshPods = 0 }) => meshPods)),
+    ...Object.fromEntries(managedKinds.map((kind) => [`${kind}s`, down(kind)])),
+    external: down("external"),
+  };
+  return {
+    instances: total(({ kind }) => kind === "instance" || kind === "process", machineOf),
+    ...Object.fromEntries(Object.entries(others).filter(([, hit]) => hit > 0)),
+    zonesLost: zonesLost(
+      harms.filter(({ fault }) => !fault.isOver),
+      inventory,
+    ),
+  };
+}
+
+/** A machine that is a node counts as one even if it stays up. */
+function isNode({ kind, node }: Harmed): boolean {
+  return kind === "node" || (kind === "instance" && node !== undefined);
+}
 
 export function takenFromZones(faults: readonly Pick<PlannedFault, "sparesZone" | "targets">[]): Target[] {
   return faults.flatMap(({ sparesZone, targets }) =>
@@ -19,12 +55,21 @@ export function takenFromZones(faults: readonly Pick<PlannedFault, "sparesZone" 
   );
 }
 
-/** Zones in which all machines of the targeted kind are hit, by one fault or by all together. */
-export function zonesLost(faults: readonly PlannedFault[], inventory: Inventory): string[] {
+/** Zones in which all nodes, or all machines of the targeted kind, go down by one fault or by all together. */
+function zonesLost(harms: readonly Harm[], inventory: Inventory): string[] {
+  const faults = harms.map(({ fault }) => fault);
   // A zone that one fault takes out entirely stays lost, even if another fault hits only some machines of another kind
   // there.
   const lost = [faults, ...faults.map((fault) => [fault])].flatMap((some) => lostWith(takenFromZones(some), inventory));
-  return [...new Set([...lost, ...lostByPlugins(faults)])].sort();
+  return [...new Set([...lost, ...lostWithNodes(harms, inventory), ...lostByPlugins(faults)])].sort();
+}
+
+/** A node that is only drained isn't lost. */
+function lostWithNodes(harms: readonly Harm[], { kubernetes }: Inventory): string[] {
+  const lost = harms.flatMap(allHarmed).filter((one) => one.kind === "node" && one.goesWith && goesDown(one));
+  const ids = new Set(lost.map(({ id }) => id));
+  const left = new Set(kubernetes?.nodes.filter(({ uid, ready }) => ready && !ids.has(uid)).map(({ zone }) => zone));
+  return lost.map(({ zone }) => zone).filter((zone) => zone !== "" && !left.has(zone));
 }
 
 function lostByPlugins(faults: readonly PlannedFault[]): string[] {
@@ -61,44 +106,9 @@ function lostWith(machines: readonly Target[], inventory: Inventory): string[] {
   );
 }
 
-/** Bystanders that count as machines, but are not targets, since no inventory has them. */
-export function unlistedMachines({ targets, bystanders = [] }: PlannedFault): Target[] {
-  return bystanders.filter(({ kind, id }) => kind === "instance" && !targets.some((target) => target.id === id));
-}
-
-/** Pods that are cut off with a target, such as the proxy of their node, without being targets themselves. */
-export function cutOffPods({ targets, bystanders = [] }: PlannedFault): Target[] {
-  const ids = new Set(targets.map(({ id }) => id));
-  return bystanders.filter(({ kind, id }) => kind === "pod" && !ids.has(id));
-}
-
 /** What is hit on a machine counts as that machine. */
 export function machineOf({ id, machine = id }: Target): string {
   return machine;
-}
-
-/**
- * The worst-case targets: all of them or, if another tool draws them, as many as can be drawn together. Earlier ones
- * are preferred where possible.
- */
-export function largestDraw({ targets, draws }: Pick<PlannedFault, "targets" | "draws">): readonly Target[] {
-  if (!draws) return targets;
-  const drawn = draws.map(() => new Set<string>());
-  // A target may be in several draws: it makes room if another draw can take it.
-  const place = (id: string, tried: Set<number>): boolean =>
-    draws.some(({ of, most }, index) => {
-      if (tried.has(index) || !of.includes(id)) return false;
-      tried.add(index);
-      const own = drawn[index]!;
-      if (own.size >= most) {
-        const moved = [...own].find((other) => place(other, tried));
-        if (moved === undefined) return false;
-        own.delete(moved);
-      }
-      own.add(id);
-      return true;
-    });
-  return targets.filter(({ id }) => place(id, new Set()));
 }
 
 /** How much of an Auto Scaling Group would be down: what is out of service now, plus the targets. */
@@ -184,13 +194,37 @@ interface WorkloadSum {
   readonly taken: number;
 }
 
+const readyNodes = new WeakMap<Cluster, ReadonlySet<string | undefined>>();
+
+/**
+ * Whether a pod is ready on a node that is alive. Kubernetes may go on reporting a dead node's pods as ready
+ * (kubernetes/kubernetes#112733). Where nodes can't be seen, the pod's own report is all there is.
+ */
+export function isAvailable(pod: Pod, cluster: Cluster): boolean {
+  const alive = readyNodes.getOrInsertComputed(
+    cluster,
+    ({ nodes }) => new Set(nodes.flatMap(({ name, ready }) => (ready ? name : []))),
+  );
+  return isReady(pod) && (cluster.namespaced === true || alive.has(pod.node));
+}
+
+/** The pods and workloads that are down at the worst moment for each workload. A static pod is part of its machine. */
+export function podsAtOnce(harm: Harm, cluster: Cluster): Harmed[] {
+  const { byUid } = indexPods(cluster);
+  return atOnceByOwner(harm, ({ kind, id, namespace, workload, goesWith }) => {
+    const pod = byUid.get(id);
+    if (pod) return pod.mirror && goesWith !== undefined ? undefined : ownerKeyOf(pod);
+    return kind === "pod" || kind === "workload" ? `${namespace}/${workload ?? id}` : undefined;
+  });
+}
+
 export function workloadSums(
   targets: readonly Target[],
   cluster: Cluster,
   { away, serving } = nothingHit,
 ): WorkloadSum[] {
   const { byUid, byOwner } = indexPods(cluster);
-  const isUp = (pod: Pod | undefined): boolean => pod !== undefined && isReady(pod) && !away.has(pod.uid);
+  const isUp = (pod: Pod | undefined): boolean => pod !== undefined && isAvailable(pod, cluster) && !away.has(pod.uid);
   const emptySum = (namespace: string, ref: string): WorkloadSum => {
     const key = ownerKey({ namespace, name: ref });
     const pods = byOwner.get(key) ?? [];

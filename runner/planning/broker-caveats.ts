@@ -5,7 +5,7 @@ import type { Kinds } from "../kinds/index.ts";
 import type { World } from "../platform/index.ts";
 import { BrokerChecks } from "../targets/index.ts";
 import { eventRightsOf } from "./event-rights.ts";
-import { takenAtOnce } from "./plan.ts";
+import { atOnce, harmOf } from "./harm.ts";
 
 /** What limits the meaning of a drill that hits brokers. */
 export async function brokerCaveats(
@@ -35,7 +35,9 @@ export async function brokerCaveats(
   // The faults of a drill may take turns, so each is looked at by itself.
   const unreplicated = [
     ...new Set(
-      faults.flatMap((fault) => checks.topicsOnlyOn(takenAtOnce(fault).filter((one) => targets.includes(one)))),
+      faults.flatMap((fault) =>
+        checks.topicsOnlyOn(atOnce(harmOf(fault, inventory)).filter((one) => targets.includes(one))),
+      ),
     ),
   ];
   const { seen = [], unseen = [] } = Object.groupBy(unreplicated, (topic) =>

@@ -18,14 +18,11 @@ import {
   type Plan,
   type PlannedFault,
   type Refusal,
-  type Target,
 } from "../core/index.ts";
 import { denyProblems, whyTooLong, type Environment } from "../environment/index.ts";
 import { machinesIn, type Kinds, type TrafficDemand } from "../kinds/index.ts";
 import {
-  unlistedMember,
   alarmsOf,
-  usesPorts,
   awsRefusals,
   etcdRefusals,
   kubernetesRefusals,
@@ -37,22 +34,24 @@ import {
 import type { Unproven } from "../targets/index.ts";
 import { hitsItself } from "./own-place.ts";
 import { howToGetApproved, isWithin, whyNotApproved, type GivenApproval } from "./approval.ts";
-import { groupSums, missingTargets, passesShare, takenFromZones } from "./blast-radius.ts";
+import { blastRadiusOf, groupSums, missingTargets, passesShare, takenFromZones } from "./blast-radius.ts";
 import { outsideHours, type Span } from "./calendar.ts";
 import { damageByFaults, damageRefusals, type DamageBy } from "./damage.ts";
 import { etcdRateRefusal, trafficRefusals, type EtcdDemand } from "./traffic.ts";
-import { passedLimits, tooManyExternal, tooManyPodsOfWorkload } from "./limits.ts";
-import { tooManyTasksOfService } from "./managed-guard.ts";
-import { machinesAmongUnknownNodes } from "./namespaced.ts";
+import { allHarmed, harmOf, type Harm } from "./harm.ts";
+import { passedLimits, tooManyExternal, unknownFor } from "./limits.ts";
+import { tasksNotKnown, tooManyTasksOfService } from "./managed-guard.ts";
+import { machinesAmongUnknownNodes } from "./unknown-nodes.ts";
 import { nodePoolSums } from "./node-pool-sums.ts";
 import { hitsOwnMachine, withOwnPod } from "./own-machine.ts";
-import { reachOf, takenAtOnce } from "./plan.ts";
-import { already, describeSum, isHealthy, quorumSum } from "./quorum.ts";
+import { already } from "./quorum.ts";
+import { quorumLossForbidden, quorumLost, tooManyMembersDown, unlistedQuorumLost } from "./quorum-guard.ts";
 import { worstTurns } from "./repeats.ts";
 import { outsideScope } from "./scope.ts";
 import { namespaceRefusals } from "./allowed-namespaces.ts";
 import { targetPolicyRefusals } from "./target-policy.ts";
 import { whyNotTolerated } from "./tolerance.ts";
+import { tooManyPodsOfWorkload } from "./workload-limits.ts";
 
 /** All of it is live: just read from the platform. */
 export interface GuardInput {
@@ -96,9 +95,18 @@ export interface GuardInput {
   readonly span?: Span | undefined;
 }
 
-type Check = (input: GuardInput) => Objection | readonly Objection[] | undefined;
+/** One of the worst moments of a plan, with all that would be harmed by then. */
+interface Moment extends GuardInput {
+  readonly harms: readonly Harm[];
+  /** The harms of `hit`. */
+  readonly earlier: readonly Harm[];
+  /** Of both together. */
+  readonly totals: Omit<BlastRadius, "etcdMembersDown">;
+}
 
-const environmentChecks: readonly Check[] = [
+type Check<Input = Moment> = (input: Input) => Objection | readonly Objection[] | undefined;
+
+const environmentChecks: readonly Check<GuardInput>[] = [
   protectedEnvironment,
   tlsNotVerified,
   ({ environment }) => denyProblems(environment).map(({ message }) => message),
@@ -125,27 +133,26 @@ const targetChecks: readonly Check[] = [
   tooManyMembersDown,
   quorumLossForbidden,
   quorumLost,
+  unlistedQuorumLost,
   clusterNotKnown,
   machinesAmongUnknownNodes,
   namespaceNotAllowed,
   namespaceTerminating,
   tooMany("pod"),
   tooMany("node"),
-  (input) => tooManyPodsOfWorkload(input, takenAtOnce),
+  tooManyPodsOfWorkload,
   ...managedKinds.map(tooMany),
   tooManyTasksOfService,
-  (input) => tooManyExternal(input, blastRadius(input)),
+  tasksNotKnown,
+  (input) => tooManyExternal(input, input.totals),
 ];
 
-const selectFewer = "select fewer members";
 const lookAgain = (): string => `look again: ${advice("plan")}`;
 
 /** Why these faults must not be injected now; empty if they may. Anything that can't be determined is a reason too. */
 export function guardRefusals(input: GuardInput): Refusal[] {
-  const failures = (checks: readonly Check[], of = input): Objection[] => checks.flatMap((check) => check(of) ?? []);
-  const ofTargets = worstTurns(input.faults).flatMap(({ faults, hit }) =>
-    failures(targetChecks, { ...input, faults, hit: [...input.hit, ...hit] }),
-  );
+  const failures = (checks: readonly Check<GuardInput>[]): Objection[] => checks.flatMap((check) => check(input) ?? []);
+  const ofTargets = worstMoments(input).flatMap((moment) => targetChecks.flatMap((check) => check(moment) ?? []));
   return [
     ...asRefusals("environment", failures(environmentChecks)),
     ...input.faults.flatMap(({ id, objections }) => asRefusals("objection", objections, { kind: "fault", id })),
@@ -153,6 +160,18 @@ export function guardRefusals(input: GuardInput): Refusal[] {
     ...damageRefusals([...damageByFaults(input.faults), ...(input.otherDamage ?? [])], input.environment),
     ...asRefusals("probe", failures([trafficNotAllowed, etcdAskedTooOften])),
   ];
+}
+
+/** Falls back on what was read before the run: a fault that needs no cluster is planned without its API, which may be down. */
+function worstMoments(input: GuardInput): Moment[] {
+  const { before } = input;
+  const inventory = { ...input.inventory, kubernetes: input.inventory.kubernetes ?? before.kubernetes };
+  return worstTurns(input.faults, inventory).map(({ faults, hit }) => {
+    const harms = faults.map((fault) => harmOf(fault, inventory));
+    const earlier = [...input.hit, ...hit].map((fault) => harmOf(fault, before));
+    const totals = blastRadiusOf([...earlier, ...harms], before);
+    return { ...input, inventory, faults, harms, earlier, totals };
+  });
 }
 
 /** The guard's refusals in words. */
@@ -295,18 +314,14 @@ function deniedOrNotOptedIn({ environment, faults, inventory }: GuardInput): Obj
   });
 }
 
-/** Falls back on the inventory from before the run: the API that knows where the harness runs may be broken by now. */
-function ownPlaceHit(input: GuardInput): Objection[] {
-  const { ownPlace, ownHost, environment, faults, inventory, before } = input;
-  const { zonesLost } = blastRadius(input);
-  const seen = { ...inventory, kubernetes: inventory.kubernetes ?? before.kubernetes };
-  const place = withOwnPod(ownPlace, ownHost, seen);
-  const asPod = faults.flatMap((fault) => hitsItself(fault, zonesLost, place, environment, seen));
-  return asPod.length > 0 ? asPod : faults.flatMap((fault) => hitsOwnMachine(fault, ownHost, environment, seen));
+function ownPlaceHit({ ownPlace, ownHost, environment, faults, inventory, totals }: Moment): Objection[] {
+  const place = withOwnPod(ownPlace, ownHost, inventory);
+  const asPod = faults.flatMap((fault) => hitsItself(fault, totals.zonesLost, place, environment, inventory));
+  return asPod.length > 0 ? asPod : faults.flatMap((fault) => hitsOwnMachine(fault, ownHost, environment, inventory));
 }
 
-function tooManyZones(input: GuardInput): string | undefined {
-  const { zonesLost } = blastRadius(input);
+function tooManyZones(input: Moment): string | undefined {
+  const { zonesLost } = input.totals;
   // Where the environment lists machines and names no zone, there are none to lose.
   const hasZones =
     input.before.instances.length > 0 || machinesIn(input.before).instances.some(({ zone }) => zone !== "");
@@ -326,9 +341,12 @@ function tooManyZones(input: GuardInput): string | undefined {
 
 function tooMany(what: "instance" | "pod" | "node" | ManagedKind): Check {
   return (input) => {
-    const hit = blastRadius(input)[`${what}s`] ?? 0;
+    const hit = input.totals[`${what}s`] ?? 0;
     const passed = passedLimits(input, `${what}s`, (limit) => hit > limit);
-    return passed && `${count(hit, what)} would be hit, ${passed}`;
+    if (passed === undefined) return undefined;
+    const hosts = new Set(input.harms.flatMap(allHarmed).map((one) => one.kind === what && one.goesWith));
+    const names = targetsOf(input.faults).flatMap(({ id, name, node }) => (hosts.has(id) && !node ? name : []));
+    return `${count(hit, what)} would be hit${names.length > 0 ? ` along with ${listed(names, 3)}` : ""}, ${passed}`;
   };
 }
 
@@ -352,78 +370,14 @@ function tooMuchOfGroup(input: GuardInput): string[] {
   ];
 }
 
-function tooManyMembersDown(input: GuardInput): string | undefined {
-  const targets = input.faults.flatMap(takenAtOnce);
-  const sum = quorumSum(targets, input.inventory);
-  if (!sum)
-    return (
-      input.environment.etcd && unknownFor(input, "etcdMembersDown", "cannot tell how many etcd members would be down")
-    );
-  const doubtful = mayHostMembers(targets, input.inventory);
-  const down = sum.down + sum.taken;
-  const passed = passedLimits(input, "etcdMembersDown", (limit) => down > limit);
-  if (passed !== undefined)
-    return `${count(down, "etcd member")} would be down${already(sum.down, "unhealthy")}, ${membersUnlisted(input.inventory) ?? passed}`;
-  const mayPass = passedLimits(input, "etcdMembersDown", (limit) => down + doubtful > limit);
-  return (
-    mayPass &&
-    `${count(down + doubtful, "etcd member")} might be down, since the machines of ${doubtful} of them are unknown, and ${mayPass}`
-  );
-}
-
-/**
- * Regardless of this plan's targets: a drill that permits quorum loss will cause it on a day when a member is already
- * down.
- */
-function quorumLossForbidden({ scenario, environment }: GuardInput): string | undefined {
-  if (environment.limits.quorumLoss !== "never" || scenario.limits.quorumLoss !== "expected") return undefined;
-  return `drill ${scenario.name} says limits.quorumLoss: expected, but environment ${environment.name} says limits.quorumLoss: never; run it where etcd may lose its quorum`;
-}
-
-/** Members that can't be asked count as down, and raising a limit would be the wrong remedy. */
-function membersUnlisted({ etcd }: Inventory): string | undefined {
-  const unlisted = etcd?.members.filter(({ silence }) => silence === unlistedMember) ?? [];
-  if (unlisted.length === 0) return undefined;
-  return `counting ${unlisted.map(({ name, id }) => name || id).join(", ")}, to which no endpoint leads; list each member's own address under etcd.endpoints, not a load balancer's`;
-}
-
-function quorumLost({ scenario, environment, faults, inventory }: GuardInput): string | undefined {
-  const takes = targetsOf(faults).length > 0;
-  if (!environment.etcd || !takes || scenario.limits.quorumLoss === "expected") return undefined;
-  const sum = quorumSum(faults.flatMap(takenAtOnce), inventory);
-  if (!sum) return `quorum could not be calculated: etcd did not list its members; ${lookAgain()}`;
-  const unless =
-    environment.limits.quorumLoss === "never" ? selectFewer : "if that is intended, set limits.quorumLoss: expected";
-  if (!sum.holds) return `etcd would lose quorum: ${describeSum(sum)}; ${membersUnlisted(inventory) ?? unless}`;
-  const doubtful = mayHostMembers(faults.flatMap(takenAtOnce), inventory);
-  if (sum.voters - sum.down - sum.taken - doubtful >= sum.needed) return undefined;
-  return `etcd might lose quorum: ${describeSum(sum)}, but ${count(doubtful, "more voter")} may be on the machines to be hit, since their location is unknown; use the Name tags of the machines as member host names, or ${unless}`;
-}
-
-/** How many healthy voters with unknown machines could be on targets that host no known member. */
-function mayHostMembers(targets: readonly Target[], inventory: Inventory): number {
-  const homeless = inventory.etcd?.members.filter(
-    (member, _, members) =>
-      !member.learner &&
-      targets.some(({ ports }) => usesPorts(member, members, ports)) &&
-      member.instanceId === undefined &&
-      isHealthy(member, inventory) &&
-      !targets.some(({ etcdMember }) => etcdMember === member.id),
-  );
-  return Math.min(
-    homeless?.length ?? 0,
-    targets.filter(({ kind, etcdMember }) => kind === "instance" && etcdMember === undefined).length,
-  );
-}
-
 function clusterNotKnown({ inventory, faults }: GuardInput): Objection[] {
   return faults.flatMap(({ id, targets }) =>
     missingTargets(targets, inventory.kubernetes).map((what) => faultWould(id, `hit ${what}; ${lookAgain()}`)),
   );
 }
 
-function namespaceNotAllowed({ scenario, environment, faults }: GuardInput): Objection[] {
-  return faults.flatMap((fault) => namespaceRefusals(fault, scenario, environment));
+function namespaceNotAllowed({ scenario, environment, harms }: Moment): Objection[] {
+  return harms.flatMap((harm) => namespaceRefusals(harm, scenario, environment));
 }
 
 function namespaceTerminating({ inventory, faults }: GuardInput): string[] {
@@ -443,22 +397,8 @@ function etcdAskedTooOften({ asksEtcd = [], environment }: GuardInput): string |
   return etcdRateRefusal(asksEtcd, environment);
 }
 
-function blastRadius({ faults, hit, before }: GuardInput): BlastRadius {
-  return reachOf([...hit, ...faults], before);
-}
-
 function targetsOf(faults: readonly PlannedFault[]): PlannedFault["targets"] {
   return faults.flatMap((fault) => fault.targets);
-}
-
-/** The refusal when a limited quantity is unknown; undefined if no such limit is set. */
-function unknownFor(
-  { scenario, environment }: GuardInput,
-  key: "zones" | "groupPercent" | "etcdMembersDown",
-  says: string,
-): string | undefined {
-  const limit = scenario.limits[key] ?? environment.limits[key];
-  return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; ${lookAgain()}`;
 }
 
 /** What a drill's probes do beyond reading, one phrase each: `probe pay sends POST requests`. */

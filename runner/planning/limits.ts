@@ -1,13 +1,9 @@
 import { howToSet } from "../../scenarios/given-by.ts";
 import { writtenIn, type Limits, type Scenario } from "../../scenarios/schema.ts";
-import { count, hasKind, type BlastRadius, type Inventory, type PlannedFault, type Target } from "../core/index.ts";
+import { advice, count, type BlastRadius } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
-import { ownerKey, type Unproven } from "../targets/index.ts";
-import { mostDown, workloadSums } from "./blast-radius.ts";
-import { namedWorkloads } from "./other-workloads.ts";
-import { already } from "./quorum.ts";
 
-type Shared = Exclude<keyof Environment["limits"], "quorumLoss">;
+type Shared = Exclude<keyof Environment["limits"], "quorumLoss" | "exemptWorkloads">;
 
 /**
  * Says whose limit is exceeded (the drill's, the environment's or both), which file sets it, and how to change it.
@@ -47,62 +43,20 @@ export function passedLimits<K extends Shared>(
   return `limits.${key} is ${passed.map(({ says }) => says).join(" and ")}; ${remedy}, or ${passed.length > 1 ? "change both limits" : passed[0]!.change}`;
 }
 
-/** A drill must say explicitly that it takes every replica of a workload; the environment may forbid that. */
-export function tooManyPodsOfWorkload(
-  input: Parameters<typeof passedLimits>[0] & {
-    readonly inventory: Inventory;
-    readonly unproven?: Unproven | undefined;
-    readonly faults: readonly PlannedFault[];
-  },
-  takenBy: (fault: PlannedFault) => readonly Target[],
-): string[] {
-  const { scenario, environment, inventory, unproven } = input;
-  const targets = input.faults.flatMap(takenBy);
-  const cluster = inventory.kubernetes;
-  if (!cluster) return [];
-  const named = namedWorkloads(scenario, cluster);
-  const takesNodes = targets.some(({ kind }) => kind === "node" || kind === "instance");
-  const aimedAt = workloadSums(
-    input.faults.flatMap((fault) => (fault.isMaintenance ? [] : takenBy(fault))),
-    cluster,
-  );
-  return workloadSums(targets, cluster, unproven).flatMap(({ namespace, ref, desired, down, taken }) => {
-    if (taken === 0) return [];
-    const total = down + taken;
-    const [isJob, isNamed] = [hasKind(ref, "job"), named.has(ownerKey({ namespace, name: ref }))];
-    const isLifted = scenario.limits.podsOfOtherWorkloads !== undefined && (isJob || !isNamed);
-    const limits = isLifted ? { ...scenario.limits, podsOfWorkload: "all" as const } : scenario.limits;
-    // A drill decides what it names, so that alone must not lift the environment's limit.
-    const isExempt = isJob || !(isNamed || aimedAt.some((one) => one.namespace === namespace && one.ref === ref));
-    const ofEnvironment =
-      isExempt && environment.limits.podsOfOtherWorkloads
-        ? { ...environment, limits: { podsOfWorkload: "all" as const } }
-        : environment;
-    const sum = `${total} of ${desired} pods of ${ref} in ${namespace} would be down${already(down, "not ready")}`;
-    const needsReplica = desired === 1 && !isJob && (isNamed || !takesNodes);
-    const needsExemption = isExempt && total <= mostDown(limits.podsOfWorkload, desired);
-    const passed = passedLimits(
-      { scenario: { ...scenario, limits }, environment: ofEnvironment },
-      "podsOfWorkload",
-      (limit) => total > mostDown(limit, desired),
-      needsExemption
-        ? `add podsOfOtherWorkloads: all to the environment's limits, which exempts only Jobs and the other workloads on a drained node`
-        : needsReplica
-          ? "give it a second replica"
-          : takesNodes
-            ? "select another node"
-            : undefined,
-    );
-    if (passed !== undefined) return [`${sum}, ${passed}`];
-    const noneStays = limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
-    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
-  });
+/** The refusal when a limited quantity is unknown; undefined if no such limit is set. */
+export function unknownFor(
+  { scenario, environment }: Parameters<typeof passedLimits>[0],
+  key: "zones" | "groupPercent" | "etcdMembersDown",
+  says: string,
+): string | undefined {
+  const limit = scenario.limits[key] ?? environment.limits[key];
+  return limit === undefined ? undefined : `${says}, and limits.${key} is ${limit}; look again: ${advice("plan")}`;
 }
 
 /** No other limit covers the external targets of plugins and commands, so an environment that doesn't mention them allows none. */
 export function tooManyExternal(
   input: Parameters<typeof passedLimits>[0],
-  { external: hit = 0 }: BlastRadius,
+  { external: hit = 0 }: Pick<BlastRadius, "external">,
 ): string | undefined {
   const { name, limits } = input.environment;
   const passed =
@@ -117,7 +71,7 @@ export function tooManyExternal(
  */
 export function limitsInForce(
   { limits: own }: Pick<Scenario, "limits">,
-  { limits: { quorumLoss, podsOfOtherWorkloads: _, ...its } }: Pick<Environment, "limits">,
+  { limits: { quorumLoss, podsOfOtherWorkloads: _, exemptWorkloads: _exempt, ...its } }: Pick<Environment, "limits">,
 ): Readonly<Record<string, unknown>> {
   const allowed = Object.entries(its).filter(([, limit]) => limit !== undefined);
   const both = allowed.map(([key, limit]) => [key, tighter(own[key as Shared], limit)]);
@@ -137,7 +91,7 @@ type Bound = "limits" | "optIn";
 export function missingBounds(environment: Environment): readonly Bound[] {
   const { enter, limits, optIn, aws, kubernetes, etcd, machines, plugins } = environment;
   if (enter) return [];
-  const { quorumLoss: _, podsOfOtherWorkloads: _exemption, ...caps } = limits;
+  const { quorumLoss: _, podsOfOtherWorkloads: _exemption, exemptWorkloads: _exempt, ...caps } = limits;
   // Without these, the only targets are those that a command's `hits` names, which opts them in.
   const listsTargets = (aws ?? kubernetes ?? etcd ?? machines ?? plugins) !== undefined;
   const missing: [Bound, boolean][] = [

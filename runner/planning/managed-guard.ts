@@ -1,22 +1,23 @@
 import type { Scenario } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import {
+  faultWould,
   listed,
-  managedKinds,
   managedOptIn,
   matchesPatterns,
-  type BlastRadius,
-  type ManagedKind,
-  type PlannedFault,
+  type Inventory,
+  type Objection,
   type Target,
 } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
+import { managedReadActions } from "../platform/index.ts";
 import { denialOfManaged } from "../undoing/index.ts";
-import { largestDraw, mostDown } from "./blast-radius.ts";
+import { machineOf, mostDown } from "./blast-radius.ts";
+import { allHarmed, atOnceByOwner, takesHost, type Harm, type Harmed } from "./harm.ts";
 import { passedLimits } from "./limits.ts";
 
-/** Which databases, caches and tasks among these targets are denied, or have not opted in. */
-export function managedPolicyRefusals(targets: readonly Target[], environment: Environment, who: string): string[] {
+/** Which databases, caches and tasks among these are denied, or have not opted in. A machine's opt-in covers its tasks. */
+export function managedPolicyRefusals(targets: readonly Harmed[], environment: Environment, who: string): string[] {
   const wanted = managedOptIn(environment);
   const tags = Object.entries(wanted)
     .map(([key, value]) => `${key}: ${value}`)
@@ -32,7 +33,7 @@ export function managedPolicyRefusals(targets: readonly Target[], environment: E
   );
   return [...byDenial].flatMap(([denied, some]) => {
     if (denied !== undefined) return [`${who} ${names(some)}, ${denied}; select others`];
-    const untagged = some.filter((target) => !matchesPatterns(target.tags ?? {}, wanted));
+    const untagged = some.filter(({ goesWith, tags = {} }) => goesWith === undefined && !matchesPatterns(tags, wanted));
     if (untagged.length === 0) return [];
     const rule = environment.optIn?.tags
       ? `environment ${environment.name} asks for (optIn.tags ${tags})`
@@ -58,35 +59,16 @@ function howToOptIn({ kind, name, managed }: Target, environment: Environment): 
   return `opt ${name} in: ${words.flat().map(quoted).join(" ")}`;
 }
 
-/** How many of each kind these faults hit; kinds that they don't hit are left out. */
-export function managedCounts(faults: readonly PlannedFault[]): Pick<BlastRadius, `${ManagedKind}s`> {
-  const targets = faults.flatMap(largestDraw);
-  return Object.fromEntries(
-    managedKinds.flatMap((kind) => {
-      const { size } = new Set(targets.flatMap((target) => (target.kind === kind ? [target.id] : [])));
-      return size === 0 ? [] : [[`${kind}s`, size]];
-    }),
-  );
-}
-
 /** A drill must say explicitly that it stops every task of a service. What an earlier run left missing counts too. */
 export function tooManyTasksOfService(input: {
   readonly scenario: Scenario;
   readonly environment: Environment;
-  readonly faults: readonly PlannedFault[];
+  readonly harms: readonly Harm[];
 }): string[] {
-  const byService = (targets: readonly Target[]): Target[][] => [
-    ...Map.groupBy(
-      targets.filter(({ managed }) => managed?.service),
-      ({ managed }) => `${managed!.service!.cluster}/${managed!.service!.name}`,
-    ).values(),
-  ];
-  const atOnce = input.faults.flatMap((fault) =>
-    byService(fault.targets).flatMap((targets) =>
-      fault.rolling ? targets.slice(0, 1) : largestDraw({ ...fault, targets }),
-    ),
-  );
-  return byService(atOnce).flatMap((tasks) => {
+  const serviceOf = ({ managed }: Target): string | undefined =>
+    managed?.service && `${managed.service.cluster}/${managed.service.name}`;
+  const atOnce = input.harms.flatMap((harm) => atOnceByOwner(harm, serviceOf));
+  return [...Map.groupBy(atOnce, serviceOf).values()].flatMap((tasks) => {
     const { name, desired, serving } = tasks[0]!.managed!.service!;
     // A service has more tasks than it wants during a deployment.
     const size = Math.max(desired, serving);
@@ -96,5 +78,22 @@ export function tooManyTasksOfService(input: {
     if (passed !== undefined) return [`${sum}, ${passed}`];
     const noneStays = input.scenario.limits.tasksOfService === undefined && taken >= serving;
     return noneStays ? [`${sum}, leaving none; if that is intended, set limits.tasksOfService: all`] : [];
+  });
+}
+
+/** A machine's tasks would escape `deny` and the limits if they can't be read. */
+export function tasksNotKnown(input: { readonly inventory: Inventory; readonly harms: readonly Harm[] }): Objection[] {
+  const { inventory, harms } = input;
+  const hidden = new Set(inventory.tasksHiddenOn);
+  const actions = managedReadActions.ecs.filter((action) => action.startsWith("ecs:")).join(", ");
+  return harms.flatMap((harm) => {
+    const down = new Set(allHarmed(harm).flatMap((one) => (takesHost(one, harm.fault) ? machineOf(one) : [])));
+    const hosts = inventory.instances.filter(({ id }) => down.has(id) && hidden.has(id));
+    const names = listed(
+      hosts.map(({ name }) => name),
+      3,
+    );
+    const why = `take down ${names}, and any ECS tasks there are unknown; allow firedrill's IAM role ${actions}`;
+    return hosts.length === 0 ? [] : faultWould(harm.fault.id, why);
   });
 }

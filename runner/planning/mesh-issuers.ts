@@ -1,6 +1,14 @@
 /** Without their issuer, a mesh's certificates expire, and the mesh may then not recover by itself. */
 import { formatDuration } from "../../scenarios/duration.ts";
-import { isKill, listed, type Cluster, type PlannedFault, type Pod, type Tolerance } from "../core/index.ts";
+import {
+  isKill,
+  listed,
+  type Cluster,
+  type Inventory,
+  type PlannedFault,
+  type Pod,
+  type Tolerance,
+} from "../core/index.ts";
 import { matchPods } from "../kinds/index.ts";
 import {
   issuesCertificates,
@@ -16,7 +24,7 @@ import {
   type V1Pod,
   type World,
 } from "../platform/index.ts";
-import { cutOffPods, machineOf, unlistedMachines } from "./blast-radius.ts";
+import { allHarmed, goesDown, harmOf } from "./harm.ts";
 
 /** Allowed for the issuer's pod to start after the undo. */
 const issuerStartsMs = 60_000;
@@ -28,16 +36,17 @@ const issuerStartsMs = 60_000;
  */
 export async function withIssuerTolerances(
   planned: readonly PlannedFault[],
-  cluster: Cluster | undefined,
+  inventory: Inventory,
   world: World,
 ): Promise<readonly PlannedFault[]> {
+  const cluster = inventory.kubernetes;
   let faults = planned;
   // The istiod of an ambient mesh is listed for sidecars too.
   for (const mesh of meshesOf(cluster?.workloads ?? []).filter(({ identity, nodeProxy }) => identity && !nodeProxy)) {
     const { namespace, ref } = mesh.identity!;
     const pods = matchPods(cluster!, { namespace, owner: ref }).filter(({ ready }) => ready);
-    const hitting = faults.filter((fault) => !isKill(fault) && countTaken(pods, [fault], cluster!) > 0);
-    if (hitting.length === 0 || countTaken(pods, hitting, cluster!) < pods.length) continue;
+    const hitting = faults.filter((fault) => !isKill(fault) && countTaken(pods, [fault], inventory) > 0);
+    if (hitting.length === 0 || countTaken(pods, hitting, inventory) < pods.length) continue;
     const readings = await readCertificates(mesh, pods, cluster!, world);
     faults = faults.map((fault) => (hitting.includes(fault) ? withReadings(fault, mesh, readings) : fault));
   }
@@ -45,19 +54,12 @@ export async function withIssuerTolerances(
 }
 
 /** How many of a workload's pods these faults hit: directly, through the workload, or with their machines. */
-function countTaken(pods: readonly Pod[], faults: readonly PlannedFault[], { nodes }: Cluster): number {
-  const targets = faults.flatMap((fault) => [...fault.targets, ...unlistedMachines(fault), ...cutOffPods(fault)]);
-  const ids = new Set(targets.map(machineOf));
-  const hitNodes = new Set([
-    ...targets.flatMap(({ kind, node }) => (kind === "pod" ? [] : (node ?? []))),
-    ...nodes.flatMap(({ name, uid, instanceId = uid }) => (ids.has(uid) || ids.has(instanceId) ? name : [])),
-  ]);
+function countTaken(pods: readonly Pod[], faults: readonly PlannedFault[], inventory: Inventory): number {
+  const targets = faults.flatMap((fault) => allHarmed(harmOf(fault, inventory)).filter(goesDown));
+  const ids = new Set(targets.map(({ id }) => id));
   const [{ namespace, workload } = {}] = pods;
   const ofWorkload = targets.filter((one) => one.namespace === namespace && one.workload === workload);
-  return (
-    pods.filter(({ uid, node = "" }) => ids.has(uid) || hitNodes.has(node)).length +
-    ofWorkload.reduce((sum, { takes = 0 }) => sum + takes, 0)
-  );
+  return pods.filter(({ uid }) => ids.has(uid)).length + ofWorkload.reduce((sum, { takes = 0 }) => sum + takes, 0);
 }
 
 async function readCertificates(

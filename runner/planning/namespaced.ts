@@ -1,7 +1,7 @@
 /** What a drill can't do, and what nobody can know, when only some namespaces of a cluster are visible. */
 import { actsOf, type Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
-import { faultWould, type Inventory, type Objection, type PlannedFault } from "../core/index.ts";
+import type { Inventory } from "../core/index.ts";
 import { wallsOf, type Environment } from "../environment/index.ts";
 import { selectsPods, type Kinds, type Permissions } from "../kinds/index.ts";
 import { beyondNamespaces, namespacesInWords } from "../platform/index.ts";
@@ -27,20 +27,6 @@ export function requireWithinNamespaces(scenario: Scenario, kinds: Kinds, { envi
     const kind = kinds.probes[spec.kind];
     check(`probe ${name}`, spec.select, kind?.permissions, kind?.requirements?.(spec)?.permissions);
   }
-}
-
-/** A machine may be a node. Its pods would then escape every limit, and probes would count them as ready. */
-export function machinesAmongUnknownNodes({
-  environment,
-  inventory,
-  faults,
-}: View & { readonly faults: readonly PlannedFault[] }): Objection[] {
-  if (!inventory.kubernetes?.namespaced) return [];
-  return faults
-    .filter(({ targets, bystanders = [] }) => [...targets, ...bystanders].some(({ kind }) => kind === "instance"))
-    .map(({ id }) =>
-      faultWould(id, beyondNamespaces("hit machines that may be nodes", environment.kubernetes!).reasons[0]!),
-    );
 }
 
 export function namespacedWarnings({ kubernetes }: Inventory): string[] {

@@ -3,7 +3,8 @@ import type { Scenario } from "../../scenarios/schema.ts";
 import { hasKind, listedInProse, type Cluster, type Inventory, type Plan } from "../core/index.ts";
 import { matchPods } from "../kinds/index.ts";
 import { ownerKey, ownerKeyOf } from "../targets/index.ts";
-import { workloadSums } from "./blast-radius.ts";
+import { podsAtOnce, workloadSums } from "./blast-radius.ts";
+import { allHarmed, harmOf } from "./harm.ts";
 
 /** The owner keys of the workloads that a fault or a probe selects by their name or their labels. */
 export function namedWorkloads({ faults, probes }: Scenario, cluster: Cluster): Set<string> {
@@ -18,20 +19,16 @@ export function namedWorkloads({ faults, probes }: Scenario, cluster: Cluster): 
 const boundToNode = ["job", "daemonset", "node", "pod"] as const;
 
 /** A drill that holds says nothing about another workload that has lost all its pods along with a node. */
-export function otherWorkloadCaveats(
-  scenario: Scenario,
-  { faults, links = [] }: Plan,
-  { kubernetes: cluster }: Inventory,
-): string[] {
+export function otherWorkloadCaveats(scenario: Scenario, { faults, links = [] }: Plan, inventory: Inventory): string[] {
+  const cluster = inventory.kubernetes;
   if (!cluster) return [];
   const named = namedWorkloads(scenario, cluster);
   const watched = new Set(links.flatMap(({ through = [] }) => through));
   // The faults of a drill may take turns, so each is looked at by itself.
-  const sums = faults.flatMap(({ rolling, targets }) =>
-    !rolling && targets.some(({ kind }) => kind === "node" || kind === "instance")
-      ? workloadSums(targets, cluster)
-      : [],
-  );
+  const sums = faults.flatMap((fault) => {
+    const harm = harmOf(fault, inventory);
+    return allHarmed(harm).some(({ kind }) => kind === "node") ? workloadSums(podsAtOnce(harm, cluster), cluster) : [];
+  });
   const emptied = sums.filter(
     ({ namespace, ref, desired, down, taken }) =>
       taken > 0 &&

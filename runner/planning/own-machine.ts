@@ -3,6 +3,7 @@ import {
   faultWould,
   type Instance,
   type Inventory,
+  type Node,
   type Objection,
   type PlannedFault,
   type Target,
@@ -41,6 +42,17 @@ export function withOwnPod(
   return pod ? { ...place, pod: pod.name, namespace: pod.namespace, node: pod.node } : place;
 }
 
+/** The node that this machine is, or that hosts firedrill's container, and how that is known. */
+function ownNode({ addresses, hostBootId }: OwnHost, nodes: readonly Node[]): { node: Node; sign: string } | undefined {
+  const byAddress = nodes.find(({ address = "" }) => addresses.includes(address));
+  if (byAddress) return { node: byAddress, sign: `this machine has the address of node ${byAddress.name}` };
+  // Nodes that share a kernel are containers themselves, as with kind.
+  const [node, ...others] = nodes.filter(({ bootId }) => bootId !== undefined && bootId === hostBootId);
+  return node && others.length === 0
+    ? { node, sign: `its container runs on the kernel of node ${node.name}` }
+    : undefined;
+}
+
 /** Why a fault must not be injected if it would stop or cut off this machine. Its processes are fair game. */
 export function hitsOwnMachine(
   { id, targets, bystanders = [], sparesZone }: PlannedFault,
@@ -52,13 +64,12 @@ export function hitsOwnMachine(
   const machines = new Map(ownMachines(host, inventory).map((one) => [one.id, signOf(host, one)]));
   // Whoever says that all machines are this one means to hit it.
   if (reach?.local) for (const { name } of listed) machines.delete(name);
-  const node = inventory.kubernetes?.nodes.find(({ address = "" }) => host.addresses.includes(address));
+  const own = ownNode(host, inventory.kubernetes?.nodes ?? []);
   const signOfTarget = (target: Target): string | undefined => {
     const shared = target.addresses?.find((one) => host.addresses.includes(one));
     if (target.kind !== "pod" && shared !== undefined) return `this machine has its address ${shared}`;
     if (target.kind !== "instance" || target.ports) return undefined;
-    const isOwnNode = node && !reach?.local && isNodeOf(target, node);
-    return machines.get(target.id) ?? (isOwnNode ? `this machine has the address of node ${node.name}` : undefined);
+    return machines.get(target.id) ?? (own && !reach?.local && isNodeOf(target, own.node) ? own.sign : undefined);
   };
   return [...targets, ...bystanders].flatMap((target) => {
     const sign = signOfTarget(target);

@@ -30,6 +30,7 @@ import {
 } from "../kinds/index.ts";
 import { managedReadActions } from "../platform/index.ts";
 import { discoveryPermissions } from "../undoing/index.ts";
+import { mayHitMachines } from "./host-needs.ts";
 import { addHarnessRules, addStartRules, addWatchdogRules, RuleSet, type ScopedRule } from "./roles.ts";
 import { allowedNamespaces, asksForPods, podsSeenBy } from "./target-policy.ts";
 
@@ -147,7 +148,10 @@ export function rightsOf(
       if (select?.mesh) add(meshPermissions(kinds.faults[kind]!, select.mesh), undefined, meshNamespaces(environment));
       add({ iam: [], rbac: kinds.faults[kind]!.kubernetes?.rbacFor?.(select ?? {}) ?? [] }, select?.namespace, allowed);
       const pods = podsSeenBy(permissions);
-      const checksPods = pods === "none" && kind !== workOfCommand.kind && environment && asksForPods(environment);
+      const checksPods =
+        pods === "none" &&
+        environment?.kubernetes &&
+        (mayHitMachines(spec, kinds) || (kind !== workOfCommand.kind && asksForPods(environment)));
       if (checksPods) add({ iam: [], rbac: nodeInventoryRules }, undefined, undefined);
       if (pods !== "none" && withLooks)
         add({ iam: [], rbac: followingRules, eitherPlatform: true }, select?.namespace, allowed);
@@ -210,14 +214,14 @@ export function rightsOf(
   return { iam: [...iam].sort(), rbac: rules.all(), platforms };
 }
 
-/** To check that the machines that a fault hits serve again. A run without these says that it couldn't. */
-function servingActions({ selects, permissions, hitsZone }: Fault): readonly string[] {
+/** To find the tasks on the machines that a fault hits, and to check that those machines serve again. */
+function servingActions({ selects, permissions }: Fault): readonly string[] {
   if (!selects.includes("role") && !permissions.iam.some((action) => /^(fis:|ec2:(?!Describe))/.test(action)))
     return [];
   return [
     "elasticloadbalancing:DescribeTargetGroups",
     "elasticloadbalancing:DescribeTargetHealth",
-    ...(hitsZone ? managedReadActions.ecs : []),
+    ...managedReadActions.ecs,
   ];
 }
 

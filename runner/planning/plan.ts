@@ -27,19 +27,19 @@ import { withProtection } from "./group-protection.ts";
 import { betterCandidates, linksOf, relationOf, subjectsOf, type Relation } from "./links.ts";
 import { aimedAtLeader } from "./leaders.ts";
 import { explainHidden, planUnlessManaged } from "./managed-instances.ts";
-import { managedCounts } from "./managed-guard.ts";
 import { requireWithinNamespaces } from "./namespaced.ts";
 import { mentioningScope } from "./scope.ts";
 import { placeObservers } from "./observers.ts";
 import { selectableBy, whyLeftOut, withWhatIsLeftOut } from "./opted-in.ts";
 import { mayHit, notToChoose } from "./target-policy.ts";
-import { cutOffPods, largestDraw, machineOf, unlistedMachines, zonesLost } from "./blast-radius.ts";
+import { blastRadiusOf, machineOf } from "./blast-radius.ts";
+import { harmOf } from "./harm.ts";
 import { withHolds } from "./fault-duration.ts";
 import { withIssuerTolerances } from "./mesh-issuers.ts";
 import { withTargetDamage } from "./target-damage.ts";
 import { withLongestTimes } from "./tolerance.ts";
 import { chooseZones, withZones } from "./choose-zones.ts";
-import { quorumSum } from "./quorum.ts";
+import { quorumSum, takenFromEtcd } from "./quorum.ts";
 import { withRepeats, worstTurns } from "./repeats.ts";
 import { requireUsableRoles, resolveRoles, targetsBefore, type Earlier } from "./role-selection.ts";
 
@@ -155,7 +155,7 @@ async function planAll(input: PlanInput): Promise<Plan> {
   const responses: PlannedFault[] = [];
   for (const spec of scenario.respond ?? []) responses.push(await planFault({ ...inputFor(spec), isResponse: true }));
   const { blastRadius, quorum } = worstCase(faults, inventory);
-  const limited = await withIssuerTolerances(faults, inventory.kubernetes, world);
+  const limited = await withIssuerTolerances(faults, inventory, world);
   const plan = {
     faults: withLongestTimes(limited, scenario, world.environment, kinds),
     ...(responses.length > 0 && { responses }),
@@ -169,12 +169,19 @@ async function planAll(input: PlanInput): Promise<Plan> {
 
 /** Each figure at its worst, which may be in the turns of different faults. */
 function worstCase(all: readonly PlannedFault[], inventory: Inventory): Pick<Plan, "blastRadius" | "quorum"> {
-  const turns = worstTurns(all);
+  const turns = worstTurns(all, inventory).map(({ faults, hit }) => ({
+    now: faults.map((fault) => harmOf(fault, inventory)),
+    earlier: hit.map((fault) => harmOf(fault, inventory)),
+  }));
   const quorum = turns
-    .map(({ faults }) => quorumSum(faults.flatMap(takenAtOnce), inventory))
+    .map(({ now }) => quorumSum(takenFromEtcd(now, inventory), inventory))
     .reduce((worst, sum) => (sum && worst && sum.taken > worst.taken ? sum : worst));
-  const reach = turns.map(({ faults, hit }) => reachOf([...hit, ...faults], inventory)).reduce(larger);
-  return { blastRadius: { ...reach, etcdMembersDown: quorum ? quorum.down + quorum.taken : 0 }, quorum };
+  const etcdMembersDown = quorum ? quorum.down + quorum.taken : 0;
+  const totals = turns.map(({ now, earlier }) => ({
+    ...blastRadiusOf([...earlier, ...now], inventory),
+    etcdMembersDown,
+  }));
+  return { blastRadius: totals.reduce(larger), quorum };
 }
 
 function larger({ zonesLost: zones, ...counts }: BlastRadius, other: BlastRadius): BlastRadius {
@@ -256,16 +263,6 @@ function hitAlready(
   const others = (same.length > 0 ? same : earlier).map((fault) => `fault ${fault.id}`).join(", ");
   const reason = `select ${describeSelect(select)} only matches what is already hit by ${others}; each fault hits something else unless it has overlaps: true`;
   return ExpectedError.ofFault(id, reason);
-}
-
-/**
- * The most that a fault takes at any one moment: for a rolling fault a single target, an etcd member if there is one.
- */
-export function takenAtOnce(fault: PlannedFault): readonly Target[] {
-  const { targets, rolling } = fault;
-  if (!rolling) return [...largestDraw(fault), ...unlistedMachines(fault), ...cutOffPods(fault)];
-  const one = targets.find(({ etcdMember }) => etcdMember !== undefined) ?? targets[0];
-  return one ? [one] : [];
 }
 
 interface FaultPlanInput
@@ -402,41 +399,4 @@ function whenOf(spec: FaultSpec, repeat: FaultSpec["repeat"]): string {
   if (repeat) return `${at}, repeatedly for ${formatDuration(repeat.for)}`;
   if (spec.after === undefined) return at;
   return spec.at === undefined ? `after ${spec.after}` : `${at} after ${spec.after}`;
-}
-
-/**
- * The blast radius of these faults. If another tool draws the targets, all candidates count towards lost zones, but
- * only the number drawn towards machines.
- *
- * @param inventory as it was before anything of the drill was broken
- */
-export function reachOf(faults: readonly PlannedFault[], inventory: Inventory): BlastRadius {
-  const targets = faults.flatMap((fault) => [...fault.targets, ...cutOffPods(fault)]);
-  const different = (some: readonly Target[], concerns: (target: Target) => boolean): number =>
-    new Set(some.filter(concerns).map(machineOf)).size;
-  const sum = quorumSum(targets, inventory);
-  const pods =
-    different(targets, ({ kind }) => kind === "pod") + targets.reduce((total, { takes = 0 }) => total + takes, 0);
-  const unlisted = faults.flatMap(unlistedMachines);
-  const nodes = different([...targets, ...unlisted], isNode);
-  const external = different(targets, ({ kind }) => kind === "external");
-  const meshPods = Math.max(0, ...faults.map((fault) => fault.meshPods ?? 0));
-  return {
-    instances: different([...faults.flatMap(largestDraw), ...unlisted], isMachine),
-    ...(pods > 0 ? { pods } : {}),
-    ...(nodes > 0 ? { nodes } : {}),
-    ...(meshPods > 0 ? { meshPods } : {}),
-    ...managedCounts(faults),
-    ...(external > 0 ? { external } : {}),
-    zonesLost: zonesLost(faults, inventory),
-    etcdMembersDown: sum ? sum.down + sum.taken : 0,
-  };
-}
-
-function isMachine({ kind }: Target): boolean {
-  return kind === "instance" || kind === "process";
-}
-
-function isNode({ kind, node }: Target): boolean {
-  return kind === "node" || (kind === "instance" && node !== undefined);
 }

@@ -53,6 +53,7 @@ import { preflightProbes } from "./preflight.ts";
 import { planDrill, type Unmeasured } from "./resolve-probes.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
+import { mayHitMachines } from "./host-needs.ts";
 import { lockHostWarnings } from "./lock-warnings.ts";
 import { allowRefusals, logIn, loginsByProbes, loginsInWords, loginWarnings } from "./logins.ts";
 import { preflightLookups } from "./lookup-preflight.ts";
@@ -150,8 +151,13 @@ export async function prepare(input: {
 }): Promise<Prepared> {
   const { scenario: written, world, kinds, seed, clock, allowProtected, approval, unverified = [] } = input;
   requireWalls(written, world.environment);
+  const hitsMachines = written.faults.some((spec) => mayHitMachines(spec, kinds));
   const needs = {
-    kubernetes: needsOf(written, kinds, world.environment).kubernetes || mayStandIn(world.ownPlace, world.environment),
+    hostedTasks: hitsMachines,
+    kubernetes:
+      hitsMachines ||
+      needsOf(written, kinds, world.environment).kubernetes ||
+      mayStandIn(world.ownPlace, world.environment),
     namespaces: namespacesHit(written, kinds, world.environment),
     wholeRegion: needsWholeRegion(written.faults, kinds),
   };

@@ -1,7 +1,39 @@
 /** Whether etcd keeps its majority when these targets are hit. */
-import { count, type EtcdMember, type Inventory, type QuorumSum, type Target } from "../core/index.ts";
+import {
+  count,
+  type EtcdMember,
+  type Inventory,
+  type PlannedFault,
+  type QuorumSum,
+  type Target,
+} from "../core/index.ts";
 import { leaderOf } from "../kinds/index.ts";
 import { membersByPod, usesPorts } from "../platform/index.ts";
+import { whyNotReplaced } from "../targets/index.ts";
+import { atOnce, harmOf, type Harm } from "./harm.ts";
+
+/** What is down at the moment that is worst for etcd. */
+export function takenFromEtcd(harms: readonly Harm[], inventory: Inventory): Target[] {
+  const inPods = membersByPod(inventory);
+  const isMember = ({ id, etcdMember }: Target): boolean => etcdMember !== undefined || inPods.has(id);
+  return harms.flatMap((harm) => {
+    const gone = goneForGood(harm.fault, inventory);
+    const isFurtherMember = (one: Target): boolean => isMember(one) && !gone.some(({ id }) => id === one.id);
+    return [...gone, ...atOnce(harm, isFurtherMember)];
+  });
+}
+
+/** The members' machines that a rolling or repeated fault destroys one after another, and that nothing replaces. */
+function goneForGood(plan: PlannedFault, baseline: Inventory): Target[] {
+  const { rolling, repeat, targets } = plan;
+  const isGone = (target: Target): boolean =>
+    target.etcdMember !== undefined &&
+    ["no-group", "launch-suspended"].includes(whyNotReplaced(target, { plan, spec: {}, baseline }) ?? "");
+  const first = rolling || repeat ? targets.filter(isGone) : [];
+  if (!repeat) return first;
+  const later = repeat.candidates.filter((one) => isGone(one) && !targets.some(({ id }) => id === one.id));
+  return [...first, ...later.slice(0, (repeat.maxTimes - 1) * targets.length)];
+}
 
 /**
  * The quorum gate: of `voters`, those not healthy now and those to be taken are gone; a majority of all must stay.
@@ -60,4 +92,10 @@ export function describeSum({ voters, down, taken, needed }: QuorumSum): string 
 /** Such as ` (2 are already unhealthy)`; empty if none is. */
 export function already(down: number, state: string): string {
   return down === 0 ? "" : ` (${down} ${down === 1 ? "is" : "are"} already ${state})`;
+}
+
+/** The same for one fault, without what runs on its machines. */
+export function takenAtOnce(fault: PlannedFault): Target[] {
+  const nothing = { instances: [], groups: [], volumes: [], etcd: undefined };
+  return atOnce(harmOf(fault, nothing), ({ etcdMember }) => etcdMember !== undefined);
 }

@@ -1,10 +1,17 @@
 /** What a plan says about faults that repeat: how often, among which targets, and how they count towards limits. */
 import { repeatOf, type FaultSpec, type Scenario } from "../../scenarios/schema.ts";
 import type { Select } from "../../scenarios/select.ts";
-import { ExpectedError, isKill, type FaultPlan, type PlannedFault, type Target } from "../core/index.ts";
+import {
+  ExpectedError,
+  isKill,
+  type FaultPlan,
+  type Inventory,
+  type PlannedFault,
+  type Target,
+} from "../core/index.ts";
 import { lookupOf, type Environment } from "../environment/index.ts";
 import type { Fault } from "../kinds/index.ts";
-import { largestDraw } from "./blast-radius.ts";
+import { allHarmed, goesDown, harmOf, largestDraw } from "./harm.ts";
 
 /** A repeat is taken to last at least this long, so that a time gives a finite number even without `stableFor`. */
 const minRepeatMs = 1_000;
@@ -96,7 +103,7 @@ function ownerOf({ kind, name, namespace, workload, group, pool, managed }: Targ
 /** What still counts towards the limits once the platform has recovered from a repeat: the targets that it destroyed. */
 export function lastingDamage(fault: PlannedFault): PlannedFault {
   const { draws: _draws, bystanders: _bystanders, ...rest } = fault;
-  return { ...rest, targets: largestDraw(fault).filter(isDestroyed), sparesZone: true };
+  return { ...rest, targets: largestDraw(fault).filter(isDestroyed), isOver: true };
 }
 
 /** A database or a cache fails over, and stays what it was. */
@@ -114,20 +121,25 @@ interface Turn {
  * The worst moments of a plan: for each fault that repeats, one of its repeats as the last of all, together with the
  * faults that don't repeat. A plan without repeats has one such moment.
  */
-export function worstTurns(faults: readonly PlannedFault[]): Turn[] {
+export function worstTurns(faults: readonly PlannedFault[], inventory: Inventory): Turn[] {
   const repeating = faults.filter(({ repeat }) => repeat);
   if (repeating.length === 0) return [{ faults, hit: [] }];
   return repeating.map((last) => ({
     faults: faults.filter((fault) => !fault.repeat || fault === last),
-    hit: repeating.map((fault) => damageOfRepeats(fault, fault.repeat!.maxTimes - Number(fault === last))),
+    hit: repeating.map((fault) => damageOfRepeats(fault, fault.repeat!.maxTimes - Number(fault === last), inventory)),
   }));
 }
 
-/** Each repeat destroys targets of its own, so each gets copies with new ids. */
-function damageOfRepeats(fault: PlannedFault, times: number): PlannedFault {
+/** Each repeat destroys targets of its own, with all that runs on them, so each gets copies that match nothing real. */
+function damageOfRepeats(fault: PlannedFault, times: number, inventory: Inventory): PlannedFault {
   const once = lastingDamage(fault);
-  const targets = once.targets.flatMap(({ machine: _machine, ...target }) =>
-    Array.from({ length: times }, (_, index) => ({ ...target, id: `${fault.id}/${index}/${target.id}` })),
+  const destroyed = allHarmed(harmOf(once, inventory)).filter(goesDown);
+  const targets = destroyed.flatMap(({ kind, id, zone, roles, node, takes }) =>
+    Array.from({ length: times }, (_, index): Target => {
+      const copyOf = (name: string): string => `${fault.id}/${index}/${name}`;
+      const isNode = kind !== "pod" && node !== undefined;
+      return { kind, id: copyOf(id), name: copyOf(id), zone, roles, takes, node: isNode ? copyOf(node) : undefined };
+    }),
   );
   return { ...once, targets };
 }

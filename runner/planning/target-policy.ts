@@ -28,11 +28,13 @@ import {
 } from "../kinds/index.ts";
 import { awsCommand, kubectl, type Needs } from "../platform/index.ts";
 import { denial } from "../undoing/index.ts";
-import { indexPods, isReady, ownerKeyOf } from "../targets/index.ts";
+import { indexPods, ownerKeyOf } from "../targets/index.ts";
 import { affectedBy, podThing, type AffectedResource } from "./affected-resources.ts";
 import { isExtra } from "./allowed-namespaces.ts";
-import { mostDown, workloadSums } from "./blast-radius.ts";
+import { isAvailable, mostDown, workloadSums } from "./blast-radius.ts";
+import { mayHitMachines } from "./host-needs.ts";
 import { managedPolicyRefusals } from "./managed-guard.ts";
+import { podLimitOf } from "./workload-limits.ts";
 
 type TargetPolicy = Pick<Environment, "optIn" | "deny" | "name">;
 
@@ -58,10 +60,10 @@ export function targetPolicyRefusals(
   // Limits on what drills may hit don't apply to what the user's own command does.
   if (fault.kind === workOfCommand.kind && fault.targets.length === 0) return [];
   const { optIn, deny } = environment;
-  const ofManaged = managedPolicyRefusals(fault.targets, environment, who);
+  const { things, opaque, managed } = affectedBy(fault, inventory, environment);
+  const ofManaged = managedPolicyRefusals(managed, environment, who);
   // Nobody knows what is behind a URL, so traffic.hosts is its opt-in.
   if ((!optIn && !deny) || (fault.surge && !fault.loadedPods)) return ofManaged;
-  const { things, opaque } = affectedBy(fault, inventory, environment);
   if (things.length === 0 && !fault.targets.some(isManaged))
     return [
       `fault ${fault.id} does not report what it would hit, but environment ${environment.name} restricts what may be hit`,
@@ -126,7 +128,7 @@ export function optInCommandsFor(fault: PlannedFault, environment: Environment, 
   );
 }
 
-function whyPodsUnknown({ kubernetes }: Inventory): string {
+export function whyPodsUnknown({ kubernetes }: Inventory): string {
   return kubernetes && !kubernetes.namespaced
     ? "and the pods running there are unknown, as no node has that name or address; if it is a node, list it under machines with the node's name or InternalIP, and otherwise use an environment file without kubernetes"
     : "and the pods running there are unknown; try again when the Kubernetes API answers";
@@ -281,7 +283,8 @@ export function namespacesHit(
     }
     const select = withCandidates(written, environment);
     const seen = podsSeenBy(requirementsOf(kinds.faults[kind], select).permissions);
-    if (seen === "all" || (seen === "none" && asksForPods(environment))) return undefined;
+    const takesNodes = asksForPods(environment) || mayHitMachines({ kind, select }, kinds);
+    if (seen === "all" || (seen === "none" && takesNodes)) return undefined;
     if (seen === "none") continue;
     const where = select?.namespace === undefined ? allowedNamespaces(environment, limits) : [select.namespace];
     if (!where) return undefined;
@@ -300,7 +303,7 @@ export function namespacesHit(
  */
 export function notToChoose(
   { select }: FaultSpec,
-  { targets, bystanders }: FaultPlan,
+  { targets, bystanders, sparesHosts }: FaultPlan,
   environment: Environment,
   inventory: Inventory,
 ): Target[] {
@@ -313,18 +316,22 @@ export function notToChoose(
   const isLast = (target: Target): boolean => {
     if (!cluster) return false;
     const pod = indexPods(cluster).byUid.get(target.id);
-    const key = pod ? `${ownerKeyOf(pod)} ${isReady(pod)}` : target.id;
+    const key = pod ? `${ownerKeyOf(pod)} ${isAvailable(pod, cluster)}` : target.id;
     const known =
       lastOnes.get(key) ??
       workloadSums([target], cluster).some(
-        ({ desired, down, taken }) => down + taken > mostDown(environment.limits.podsOfWorkload, desired),
+        (sum) => sum.down + sum.taken > mostDown(podLimitOf(environment, sum), sum.desired),
       );
     lastOnes.set(key, known);
     return known;
   };
   const isKept = (target: Target): boolean => {
     const isElsewhere = target.namespace !== undefined && allowed?.includes(target.namespace) === false;
-    return isElsewhere || isLast(target) || !mayHit({ targets: [target] }, environment, inventory);
+    return (
+      isElsewhere ||
+      isLast(target) ||
+      !mayHit({ targets: [target], ...(sparesHosts && { sparesHosts }) }, environment, inventory)
+    );
   };
   // Targets that go down with something else, such as a node's pods, were not drawn.
   const [kind, ...others] = new Set(targets.map((target) => target.kind));
@@ -332,7 +339,7 @@ export function notToChoose(
   if (kind === "pod") return (inventory.kubernetes?.pods ?? []).map(podTarget).filter(isKept);
   if (kind === "instance" || kind === "process")
     return machinesIn(inventory)
-      .instances.map((instance) => ({ ...targetOf(instance, inventory), kind }))
+      .instances.map((instance) => ({ ...targetOf(instance, inventory), kind, machine: instance.id }))
       .filter(isKept);
   return [];
 }

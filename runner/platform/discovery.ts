@@ -23,6 +23,7 @@ import {
 } from "./aws-discovery.ts";
 import type { Activity } from "./aws/index.ts";
 import { discoverEtcd, isAmong, machineHostsOf } from "./etcd/index.ts";
+import { readHostedTasks } from "./hosted-tasks.ts";
 import { readableNamespaces, type ListingOptions } from "./kubernetes/index.ts";
 import type { World } from "./world.ts";
 
@@ -59,6 +60,7 @@ export async function takeInventory(world: World, needs: Needs, signal?: AbortSi
     ((world.environment.commands ?? world.environment.plugins) && !world.environment.aws && machines.length > 0);
   return {
     ...platform,
+    ...(needs.hostedTasks && (await readHostedTasks(world, platform.instances, signal))),
     ...(scope !== undefined && { scope }),
     ...(needs.focus && { isFocused: true }),
     etcd: etcd && { ...etcd, members: withInstances(etcd.members, [...new Set([...machines, ...reached])]) },
@@ -146,6 +148,8 @@ export interface Needs extends Pick<ListingOptions, "inspect"> {
   readonly focus?: Focus | undefined;
   /** For a fault that hits more than it selects: read the region, whatever the scope and the focus. */
   readonly wholeRegion?: boolean;
+  /** For a fault that may take machines down: also read the ECS tasks on them. */
+  readonly hostedTasks?: boolean;
   /** Nothing will be planned on it, so the machines of etcd and of nodes needn't be added to the focus. */
   readonly skipsGuard?: boolean;
 }

@@ -11,9 +11,14 @@ export interface OwnHost {
   readonly instanceId?: string | undefined;
   /** The kernel's boot id and the network namespace, as {@link printsNetworkId} prints them. */
   readonly networkId?: string | undefined;
+  /** If firedrill runs in a container: the boot id of that container's host. */
+  readonly hostBootId?: string | undefined;
 }
 
 export const printsNetworkId = `$(cat /proc/sys/kernel/random/boot_id 2>/dev/null) $(readlink /proc/self/ns/net 2>/dev/null)`;
+
+/** The kernel gives it a fixed id. Any other PID namespace is a container's. */
+const initialPidNamespace = "pid:[4026531836]";
 
 export function ownHost(): OwnHost {
   const assetTag = ifReadable(() => readFileSync("/sys/devices/virtual/dmi/id/board_asset_tag", "utf8"));
@@ -24,6 +29,7 @@ export function ownHost(): OwnHost {
     addresses: interfaces.map(({ address }) => address).filter((one) => !/^(127\.|::1$|fe80:|169\.254\.)/.test(one)),
     instanceId: /^i-[\da-f]+/.exec(assetTag ?? "")?.[0],
     networkId: bootId && network && `${bootId} ${network}`,
+    hostBootId: ifReadable(() => readlinkSync("/proc/self/ns/pid")) === initialPidNamespace ? undefined : bootId,
   };
 }
 

@@ -49,7 +49,7 @@ export interface OpenInput {
 /** Why a target needn't recover; undefined if it must. The plan says so before the run. */
 export function whyNotReplaced(
   target: Target,
-  input: Pick<OpenInput, "plan" | "spec" | "baseline">,
+  input: Pick<OpenInput, "plan" | "baseline"> & { readonly spec: Pick<OpenInput["spec"], "comesBack"> },
 ): NotReplaced | undefined {
   const { plan, spec, baseline } = input;
   if (spec.comesBack === false && !mustMove(target, plan)) return "drill";

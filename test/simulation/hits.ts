@@ -213,7 +213,7 @@ export class Hits {
     });
   }
 
-  #over(limit: keyof DrawnLimits, is: number): string[] {
+  #over(limit: Exclude<keyof DrawnLimits, "exemptWorkloads">, is: number): string[] {
     const { limits, policy } = this.#input;
     const most = Math.min(
       ...[limits[limit], policy?.limits?.[limit]].map((one) =>

@@ -28,6 +28,7 @@ export interface DrawnLimits {
   readonly pods?: number;
   readonly podsOfWorkload?: number | string;
   readonly podsOfOtherWorkloads?: "all";
+  readonly exemptWorkloads?: readonly string[];
   readonly nodes?: number;
 }
 

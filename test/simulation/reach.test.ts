@@ -141,28 +141,31 @@ describe("what a fault reaches, in simulated time", () => {
 describe("the limits that init writes, in simulated time", () => {
   const released = { pods: 10, nodes: 1, podsOfWorkload: "50%" } as const;
 
-  for (const [name, values, kind] of [
-    ["pod-kill", { workload: "job/single", service: undefined }, "Job"],
-    ["node-drain", { node: "node-1" }, "Cache"],
-  ] as const)
-    it(`let ${name} take the only pod of a ${kind}, which a plain limit of 50% refuses`, async () => {
-      const addPod = ({ platform: { aws } }: Scene): void =>
-        void aws.kubernetes.pod("single-0", {}, 1, { kind, name: "single" });
-      const under = (limits: NonNullable<DrawnPolicy["limits"]>) => tried(builtIn(name, values), 1, addPod, { limits });
-      assert.match((await under(released)).refusal!, /1 of 1 pods of \w+\/single .* add podsOfOtherWorkloads: all/);
-      const { plan, refusal } = await under({ ...released, podsOfOtherWorkloads: "all" });
-      assert.ok(
-        plan?.faults[0]!.targets.some((target) => target.name === "single-0"),
-        refusal,
-      );
-    });
+  const asInit = { ...released, podsOfOtherWorkloads: "all" } as const;
 
-  it("say that a drain also takes down a workload whose only pod is on the node", async () => {
+  it("let pod-kill take the only pod of a Job, which a plain limit of 50% refuses", async () => {
+    const addPod = ({ platform: { aws } }: Scene): void =>
+      void aws.kubernetes.pod("single-0", {}, 1, { kind: "Job", name: "single" });
+    const drill = builtIn("pod-kill", { workload: "job/single", service: undefined });
+    const under = (limits: NonNullable<DrawnPolicy["limits"]>) => tried(drill, 1, addPod, { limits });
+    assert.match((await under(released)).refusal!, /1 of 1 pods of job\/single .* add podsOfOtherWorkloads: all/);
+    const { plan, refusal } = await under(asInit);
+    assert.ok(
+      plan?.faults[0]!.targets.some((target) => target.name === "single-0"),
+      refusal,
+    );
+  });
+
+  it("refuse a drain that takes another workload's only pod, and the verdict names it once that is allowed", async () => {
     const addPod = ({ platform: { aws } }: Scene): void =>
       void aws.kubernetes.pod("single-0", {}, 1, { kind: "Cache", name: "single" });
-    const limits = { ...released, podsOfOtherWorkloads: "all" } as const;
+    const limits = { ...asInit, exemptWorkloads: ["*/cache/single"] };
     const caveat = /Not tested: .*also takes down cache\/single in \w+, as it hits all its pods/s;
     const drain = builtIn("node-drain", { node: "node-1" });
+    assert.match(
+      (await tried(drain, 1, addPod, { limits: asInit })).refusal!,
+      /1 of 1 pods of cache\/single .* leaving none/,
+    );
     assert.match(verdictText((await tried(drain, 1, addPod, { limits })).run!.verdict), caveat);
     assert.doesNotMatch(verdictText((await tried(drain, 1)).run!.verdict), /also takes down/);
   });

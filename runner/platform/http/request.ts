@@ -28,6 +28,8 @@ export function slowEveryMs({ pods, perSecond }: PerPod): number {
 
 /** With these headers, a proxy such as linkerd sends a request anywhere, whatever its URL says. */
 const routes: ReadonlySet<string> = new Set(["l5d-dtab", "l5d-ctx-dtab", "dtab-local"]);
+/** Proxies take a destination from headers such as these: `x-forwarded-host`, `x-envoy-original-dst-host`, `x-upstream`. */
+const namesHost = /(^|-)(host|authority|dst|destination|upstream|backend)(-override)?$/i;
 
 /**
  * Where a request goes, as `host:port`: its target, and any proxy in between. A proxy may also route by headers: by one
@@ -43,8 +45,7 @@ export function hostsOfRequest(
     `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
   const own = hostOf(new URL(url));
   const byHeaders = Object.entries(isProxied ? headers : {}).flatMap(([name, value]) => {
-    if (["host", "l5d-dst-override"].includes(name.toLowerCase()))
-      return [URL.canParse(`http://${value}`) ? hostOf(new URL(`http://${value}`)) : value];
+    if (namesHost.test(name)) return [URL.canParse(`http://${value}`) ? hostOf(new URL(`http://${value}`)) : value];
     return routes.has(name.toLowerCase()) ? [`wherever ${name} says`] : [];
   });
   return [...new Set([own, ...(proxy === undefined ? [] : [proxy]), ...byHeaders])];

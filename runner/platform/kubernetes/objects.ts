@@ -35,6 +35,7 @@ export function nodeOf({ metadata, spec, status }: V1Node): Node {
     name: metadata?.name ?? "",
     uid: metadata?.uid ?? "",
     ...(address === undefined ? {} : { address }),
+    ...(status?.nodeInfo?.bootID ? { bootId: status.nodeInfo.bootID } : {}),
     instanceId: /\/(i-[0-9a-z]+)$/.exec(spec?.providerID ?? "")?.[1],
     zone: metadata?.labels?.["topology.kubernetes.io/zone"] ?? "",
     ready: isReady({ status }),
@@ -49,7 +50,8 @@ export function nodeOf({ metadata, spec, status }: V1Node): Node {
 export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: string) => string): Pod {
   const node = spec?.nodeName || undefined;
   const addresses = (status?.podIPs ?? []).map(({ ip }) => ip);
-  const mirror = metadata?.annotations?.["kubernetes.io/config.mirror"] !== undefined;
+  const staticUid = metadata?.annotations?.["kubernetes.io/config.mirror"];
+  const mirror = staticUid !== undefined;
   const healthChecks = healthChecksOf(spec, metadata);
   const sidecars = sidecarsOf(spec).map(({ name }) => name);
   const application = defaultContainerOf({ metadata, spec });
@@ -69,6 +71,7 @@ export function podOf({ metadata, spec, status }: V1Pod, zoneOfNode: (node: stri
     terminating: metadata?.deletionTimestamp !== undefined,
     ...(metadata?.deletionGracePeriodSeconds === 0 && { isStopped: true }),
     mirror,
+    ...(mirror && { staticUid }),
     ...(mirror || endsByItself ? { apart: true } : {}),
     hostNetwork: spec?.hostNetwork ?? false,
     containers: (spec?.containers ?? []).map(({ name }) => name),

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
-import { largestDraw } from "../../../runner/planning/blast-radius.ts";
+import { largestDraw } from "../../../runner/planning/harm.ts";
 import { sampleTarget } from "../sample-platform.ts";
 
 const ids = ["a", "b", "c", "d", "e"];

@@ -37,22 +37,20 @@ describe("the guard, on Kubernetes", () => {
     aws.kubernetes.pod("redis-0", {}, 1, { kind: "Cache", name: "redis" });
     const drained = [nodeTarget(aws.inventory().kubernetes.nodes[0]!), ...pods("redis-0"), ...web(1)];
     const limits = { podsOfWorkload: "50%", podsOfOtherWorkloads: "all" };
-    assert.deepEqual(refusals(drained, { limits }), []);
-    for (const given of [
-      { limits: { podsOfWorkload: "50%" } },
-      { limits, environment: { limits: { podsOfWorkload: "50%" } } },
-    ])
-      assert.match(
-        refusals(drained, given).join(),
-        /^1 of 1 pods of cache\/redis .*; select another node, or change the limit there/,
-      );
+    const environment = { limits: { podsOfWorkload: "all" } };
+    assert.deepEqual(refusals(drained, { limits, environment }), []);
+    assert.match(
+      refusals(drained, { limits: { podsOfWorkload: "50%" }, environment }).join(),
+      /^1 of 1 pods of cache\/redis .*; select another node, or change the limit there/,
+    );
   });
 
   it("exempts Jobs and a drain's other workloads from the environment's share, if that says so, and nothing else", () => {
-    aws.kubernetes.pod("redis-0", {}, 1, { kind: "Cache", name: "redis" });
+    for (const [n, node] of [1, 1, 2].entries())
+      aws.kubernetes.pod(`redis-${n}`, {}, node, { kind: "Cache", name: "redis" });
     aws.kubernetes.pod("batch-0", {}, 2, { kind: "Job", name: "batch" });
     const limits = { podsOfWorkload: "50%", podsOfOtherWorkloads: "all" };
-    const drained = [nodeTarget(aws.inventory().kubernetes.nodes[0]!), ...pods("redis-0")];
+    const drained = [nodeTarget(aws.inventory().kubernetes.nodes[0]!), ...pods("redis-0", "redis-1")];
     for (const [targets, fault] of [
       [drained, { isMaintenance: true }],
       [pods("batch-0"), {}],
@@ -60,10 +58,10 @@ describe("the guard, on Kubernetes", () => {
       assert.deepEqual(refusals(targets, { limits, fault, environment: { limits } }), []);
       assert.match(
         refusals(targets, { limits, fault, environment: { limits: { podsOfWorkload: "50%" } } }).join(),
-        /^1 of 1 pods .* is 50% in environment staging; add podsOfOtherWorkloads: all to the environment's limits/,
+        /^(2 of 3|1 of 1) pods .* is 50% in environment staging; add podsOfOtherWorkloads: all to the environment's limits/,
       );
     }
-    for (const killed of [drained, pods("redis-0"), web(1, 2, 3, 4)])
+    for (const killed of [drained, pods("redis-0", "redis-1"), web(1, 2, 3, 4)])
       assert.match(refusals(killed, { limits, environment: { limits } }).join(), /is 50% in environment staging/);
   });
 

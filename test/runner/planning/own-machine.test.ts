@@ -41,7 +41,15 @@ describe("the guard, on the machine that firedrill runs on,", () => {
   const nodes = platform.kubernetes.nodes.map((node, index) => ({ ...node, address: `172.16.0.${index + 1}` }));
   const byNode = { ...platform, kubernetes: { ...platform.kubernetes, nodes } };
   const onNode = { environment, ownHost: { name: "ci", addresses: ["172.16.0.1"] } };
+  const inContainer = { environment, ownHost: { name: "3f2a", addresses: ["172.17.0.2"], hostBootId: "boot-0" } };
+  const booted = (bootOf: (index: number) => number): Inventory => ({
+    ...platform,
+    kubernetes: { ...platform.kubernetes, nodes: nodes.map((node, n) => ({ ...node, bootId: `boot-${bootOf(n)}` })) },
+  });
   const rows: Row[] = [
+    ["the node whose kernel its container runs on", true, first, inContainer, booted((n) => n)],
+    ["another node than that", false, second, inContainer, booted((n) => n)],
+    ["one of several nodes on that kernel, which are containers", false, first, inContainer, booted(() => 0)],
     ["an instance with its address", true, first, { ownHost }],
     ["that instance as a bystander", true, { ...second, bystanders: first.targets }, { ownHost }],
     ["its CPU or a disk", false, { ...first, sparesZone: true }, { ownHost }],
@@ -112,6 +120,24 @@ describe("a fault on a whole host that is reached as localhost @linux", () => {
 
   it("is refused if the login leads back to this machine", async () => {
     assert.match((await planned([])).plan.objections.join(), /firedrill itself runs on m1/);
+  });
+
+  it("is refused if the login leads to the host of firedrill's container, and not to another host", async () => {
+    const ownHost = { ...laptop, networkId: "boot-1 net:[2]", hostBootId: "boot-1" };
+    for (const [bootId, isRefused] of [
+      ["boot-1", true],
+      ["boot-2", false],
+    ] as const) {
+      const run = async () => ({ exitCode: 0, output: `own: ${bootId} net:[1]\nown: ${bootId} host` });
+      const world = bareWorld(
+        { machines: [{ name: "m1" }], reach: { ssh: {} } },
+        { ownHost, machines: async () => ({ run }) },
+      );
+      const inventory = { ...nothing, machines: listedMachines(world.environment) };
+      const spec = { id: "f", kind: "k", peer: "localhost", select: { names: ["m1"] } };
+      const { objections } = await prepareFault(fault, spec, { world, inventory, rng: seeded(1), lastsMs: 1_000 });
+      assert.equal(/firedrill itself runs on m1/.test(objections.join()), isRefused);
+    }
   });
 
   it("is allowed if it leads into another network namespace", async () => {

@@ -63,7 +63,7 @@ describe("the permissions that drills need", () => {
 
   it("are in the environment's namespaces if a drill names none, except for what has no namespace", () => {
     const unscoped = ["namespaces", "nodes", "mutatingwebhookconfigurations", "validatingwebhookconfigurations"];
-    const ofNodes = ["etcd-member-kill", "node-drain", "node-loss"];
+    const ofNodes = ["dependency-failure", "etcd-member-kill", "node-drain", "node-loss"];
     for (const [kind, { permissions }] of Object.entries(kinds.faults)) {
       if (!permissions.rbac) continue;
       const wide = clusterWide(drillOf({ kind }));

@@ -2,7 +2,7 @@
 import { formatDuration, parseDuration } from "../../../../scenarios/duration.ts";
 import { count } from "../../../core/index.ts";
 import type { Environment } from "../../../environment/index.ts";
-import { mostDown } from "../../../planning/index.ts";
+import { mostDown, podLimitOf } from "../../../planning/index.ts";
 import { containersOf, defaultContainerOf, isProxyContainer, type V1Pod } from "../../../platform/index.ts";
 import { requestParameters } from "../planning/endpoint.ts";
 import { maxOwnRate } from "../planning/entry-urls.ts";
@@ -60,16 +60,15 @@ export function lossCell(
 }
 
 /** Fewer replicas won't do: readiness checks and retries would route around them, and make a hard dependency look soft. */
-function overLimits(
-  { kind, replicas }: WorkloadService | GroupService,
-  environment: Environment,
-): SkipReason | undefined {
+function overLimits(service: WorkloadService | GroupService, environment: Environment): SkipReason | undefined {
+  const { kind, replicas } = service;
   const { name, limits } = environment;
   const [noun, total, share, whole] =
     kind === "group"
       ? (["machine", "instances", "groupPercent", "100%"] as const)
       : (["pod", "pods", "podsOfWorkload", "all"] as const);
-  if (limits[share] === undefined || mostDown(limits[share], replicas) >= replicas)
+  const limit = kind === "group" ? limits.groupPercent : podLimitOf(environment, { ...service, ref: service.workload });
+  if (limit === undefined || mostDown(limit, replicas) >= replicas)
     return limitReason(environment, total, replicas, count(replicas, noun));
   // Not about a run: a refusal.
   const detail = `all ${noun}s of a service lose a dependency together; to allow that, change limits.${share} from ${limits[share]} to ${whole} in environment ${name}`;

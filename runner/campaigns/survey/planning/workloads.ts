@@ -22,7 +22,7 @@ import {
   podNeedsOf,
   toleratesCordon,
 } from "../../../kubernetes-model/index.ts";
-import { mostDown } from "../../../planning/index.ts";
+import { mostDown, podLimitOf } from "../../../planning/index.ts";
 import { isProxyContainer, type V1Deployment, type V1PodSpec } from "../../../platform/index.ts";
 import type { FailureId, ForecastOutage, SkipReason, WorkloadService } from "../result.ts";
 import { measurementOf, requestParameters, type Measurement } from "./endpoint.ts";
@@ -169,7 +169,7 @@ function rowOf(id: string, found: Found, measurement: Measurement, settings: Set
   // Without requests or a readiness probe, only time shows whether a new pod works.
   const isUnchecked = !measured.endpoint && !found.podSpec?.containers.every(({ readinessProbe }) => readinessProbe);
   const stableFor = settings["stable-for"] ?? (isUnchecked ? "30s" : outlasting(settings.timeout));
-  const maxDown = mostDown(environment.limits.podsOfWorkload, desired);
+  const maxDown = mostDown(podLimitOf(environment, { namespace, ref }), desired);
   const refusal: SkipReason | undefined = problem === undefined ? undefined : { code: "refused", detail: problem };
   const cellOf = (
     failure: FailureId,

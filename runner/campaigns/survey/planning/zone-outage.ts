@@ -3,7 +3,7 @@ import { loadScenario } from "../../../../scenarios/load.ts";
 import { formatWorkloadId, reasonsOf, count, type Clock, type Inventory, type Pod } from "../../../core/index.ts";
 import { approvalRule } from "../../../environment/index.ts";
 import { loadKinds, withDefaults } from "../../../kinds/index.ts";
-import { discover, mostDown } from "../../../planning/index.ts";
+import { discover, mostDown, podLimitOf } from "../../../planning/index.ts";
 import { membersThere, type World } from "../../../platform/index.ts";
 import type { PlannedCell, SkipReason, SurveyOptions, SurveyPlan, SurveyService } from "../result.ts";
 import { isZoneRun } from "../zone-cells.ts";
@@ -203,12 +203,13 @@ function replicasOf(
 
 /** One service's obstacle must not have the guard refuse the run for all. */
 function whySpared(
-  { kind }: SurveyService,
+  service: SurveyService,
   { desired, ready }: Replicas,
   takes: number,
   { environment, inventory }: View,
   includeOutages: boolean,
 ): SkipReason | undefined {
+  const { kind } = service;
   if (ready.length < desired) return { code: "unhealthy", ready: ready.length, desired };
   if (takes === 0) return undefined;
   if (takes === ready.length && !includeOutages)
@@ -219,7 +220,11 @@ function whySpared(
     );
   const key = kind === "workload" ? "podsOfWorkload" : "groupPercent";
   const size = count(desired, kind === "workload" ? "pod" : "machine");
-  const over = limitReason(environment, key, takes, size, mostDown(environment.limits[key], desired));
+  const limit =
+    kind === "workload"
+      ? podLimitOf(environment, { ...service, ref: service.workload })
+      : environment.limits.groupPercent;
+  const over = limitReason(environment, key, takes, size, mostDown(limit, desired));
   return over && "detail" in over ? notApplicable(over.detail) : undefined;
 }
 

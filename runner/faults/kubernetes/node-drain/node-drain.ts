@@ -24,7 +24,7 @@ import {
   requireTargets,
   type PlanContext,
 } from "../../../kinds/index.ts";
-import { mostDown, workloadSums } from "../../../planning/index.ts";
+import { mostDown, podLimitOf, workloadSums } from "../../../planning/index.ts";
 import { kubectl, resources, type V1Node, type V1Pod, type World } from "../../../platform/index.ts";
 import { annotationMarks, ifUnchanged } from "../../../undoing/index.ts";
 import { askBudgets, evictionRules } from "../objects/eviction.ts";
@@ -234,10 +234,10 @@ function mayEvict(pods: readonly Pod[], force: boolean, { world, isAllowed }: Pl
   );
 }
 
-/** Whether every workload stays within the environment's `podsOfWorkload` if these pods go at once. */
-function keepsShares(pods: readonly Pod[], cluster: Cluster, { environment: { limits } }: World): boolean {
+/** Whether every workload stays within the environment's `podsOfWorkload` if these pods go at once, or keeps a pod. */
+function keepsShares(pods: readonly Pod[], cluster: Cluster, { environment }: World): boolean {
   return workloadSums(pods.map(podTarget), cluster).every(
-    ({ desired, down, taken }) => down + taken <= mostDown(limits.podsOfWorkload ?? "all", desired),
+    (sum) => sum.down + sum.taken <= mostDown(podLimitOf(environment, sum), sum.desired),
   );
 }
 

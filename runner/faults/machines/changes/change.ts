@@ -21,6 +21,7 @@ import {
   type MachineChange,
 } from "../../../platform/index.ts";
 import { ownershipTagsFor, readLeft } from "../../../undoing/index.ts";
+import { effectOfProcesses, effectOnPorts } from "../selection/hosts.ts";
 import {
   choosePlaces,
   limitedToPorts,
@@ -82,6 +83,8 @@ interface MachineFault<Schema extends z.ZodObject = z.ZodObject, Settings = Valu
   readonly objections?: (settings: Settings, places: readonly Looked[]) => readonly string[];
   /** Whether its targets stop answering entirely. */
   readonly silences?: (settings: Settings) => boolean;
+  /** Whether whole machines keep running their pods and tasks under it. By default they count as down. */
+  readonly sparesHosts?: (settings: Settings) => boolean;
   /** The only ports whose traffic it affects; undefined if it isn't limited to some. */
   readonly ports?: (settings: Settings) => readonly number[] | undefined;
   /** Whether the fault may miss the work that its targets do, even while it is in effect. */
@@ -137,6 +140,7 @@ export function changesMachines<Schema extends z.ZodObject, Settings extends Val
     how,
     objections,
     silences,
+    sparesHosts,
     ports,
     mayMiss,
     onRestored,
@@ -188,7 +192,13 @@ export function changesMachines<Schema extends z.ZodObject, Settings extends Val
       const isSilenced = silences?.(settings) ?? false;
       const strength = how?.(settings);
       const bystanders = isSilenced ? podsOnNodes(targets, context.inventory) : [];
+      const onHosts = places.some(({ process }) => process)
+        ? effectOfProcesses(chosen, context.inventory)
+        : sparesHosts?.(settings)
+          ? { sparesHosts: true as const }
+          : only && effectOnPorts(only, targets, context.inventory);
       context.plan({
+        ...onHosts,
         ...(bystanders.length > 0 && { bystanders }),
         ...(places.some(({ process }) => process) && { ports: portsByTarget(places) }),
         targets: isSilenced ? targets.map((target) => ({ ...target, silenced: true })) : targets,

@@ -21,6 +21,7 @@ export default changesMachines({
   wording: { participle: "put under CPU pressure" },
   settings: z.object({ take: z.number() }),
   hits: "machines or processes",
+  sparesHosts: () => true,
 
   scripts({ take }, { key, process }) {
     if (process) {

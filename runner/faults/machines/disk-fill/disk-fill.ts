@@ -54,6 +54,8 @@ export default changesMachines({
   sparesZone: true,
   wording: { clause: "{targets} had {its disk|their disks} filled" },
   settings: z.object({ path: z.string().startsWith("/"), to: z.number() }),
+  // By default, a kubelet evicts pods once the file system of its images is 85% full.
+  sparesHosts: ({ to }) => to <= 0.8,
 
   scripts: ({ path, to }) => ({
     check: `${measure(path, to)}

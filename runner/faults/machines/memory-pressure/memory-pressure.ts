@@ -21,6 +21,8 @@ export default changesMachines({
   wording: { participle: "put under memory pressure" },
   settings: z.object({ take: z.number() }),
   hits: "machines or processes",
+  // A kubelet evicts pods when little memory is left.
+  sparesHosts: ({ take }) => take <= 0.8,
 
   scripts({ take }, { key, process }) {
     if (process) {

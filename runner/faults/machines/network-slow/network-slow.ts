@@ -37,6 +37,11 @@ const withDefault = ({ delay, jitter, loss, duplicates, bandwidth }: Slowness): 
     ? { delay: usualDelayMs }
     : { delay, jitter, loss, duplicates, bandwidth };
 
+/** Whether health checks, which by default time out after a second, and a node's heartbeats still get through. */
+function isMild({ delay = 0, jitter = 0, loss = "0%", bandwidth = "" }: Slowness): boolean {
+  return delay + jitter < 500 && Number.parseFloat(loss) <= 10 && !bandwidth.endsWith("kbit");
+}
+
 export default changesMachines({
   name: "network-slow",
   summary: "delays, drops, duplicates or throttles packets on machines",
@@ -94,6 +99,7 @@ if [ "$hits" = 0 ]; then echo 'not no packet has been affected yet${onAnyOf(port
   },
 
   ports: ({ ports }) => ports,
+  sparesHosts: isMild,
 
   objections: ({ hosts }, places) => neverOnNetwork(hosts, places),
 

@@ -3,6 +3,7 @@ import type { Damage, Inventory, Target } from "../../../core/index.ts";
 import { defineFault, machineSelects, type FaultState, type InjectContext } from "../../../kinds/index.ts";
 import { corruptionDamage, MachineUnreachable } from "../../../platform/index.ts";
 import { changeKey } from "../changes/change.ts";
+import { effectOfProcesses } from "../selection/hosts.ts";
 import { choosePlaces, placeNames, portsByTarget, refusalsOf } from "../selection/targets.ts";
 import {
   findsProcesses,
@@ -76,6 +77,7 @@ export default defineFault({
       targets: targets.map((target) => ({ ...target, silenced: true })),
       says: `kill ${placeNames(chosen)}${work ? ` during ${work.name} that firedrill starts` : ""} (SIGKILL, not undone: ${restarters.length > 0 ? `${restarters.join(", ")} restarts` : "nothing was found that restarts"} ${targets.length === 1 ? "it" : "them"})`,
       ports: portsByTarget(places),
+      ...effectOfProcesses(chosen, context.inventory),
       objections: [...refusalsOf(places), ...(work ? objectionsTo(work, targets) : [])],
       ...(work && { damage: damageOf(work, context.inventory) }),
       ...(work && { moment: { key: "during", says: `during ${work.name}` }, waitsMs: preparesWithinMs }),

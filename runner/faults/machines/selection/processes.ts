@@ -180,6 +180,7 @@ ours=' '
 while [ "\${above:-0}" -gt 1 ]; do ours="$ours$above "; above=$(parent_of "$above"); done
 [ -z "$found" ] || echo "$found" | while read -r pid since comm; do
   echo "process: $pid $since $comm"
+  echo "cgroup: $(cat "/proc/$pid/cgroup" 2>/dev/null | tr '\\n' ' ')"
   [ "$pid" != 1 ] || echo "refused: $comm is PID 1, which the kernel protects from signals"
   case $ours in *" $pid "*) echo "refused: firedrill itself reaches this machine through $comm ($pid)" ;; esac
   kill -0 "$pid" 2>/dev/null || [ ! -e "/proc/$pid" ] || echo "refused: not allowed to send signals to $comm ($pid): log in as root, as its user, or as a user with passwordless sudo"

@@ -46,6 +46,8 @@ export interface Looked {
   readonly refused: readonly string[];
   /** The PID, start time and name of each process, as one string. */
   readonly processes: readonly string[];
+  /** The cgroups of those processes, which show the pods and tasks that they belong to. */
+  readonly cgroups: readonly string[];
   readonly footprint: Footprint;
   /** What else the script printed, one `fact: <name> <value>` per line. */
   readonly facts: Readonly<Record<string, string>>;
@@ -122,6 +124,8 @@ export async function choosePlaces(
       [...listedMachines(world.environment), ...machines.instances].map((instance) => [instance.id, instance]),
     ).values(),
   ];
+  const { networkId, hostBootId } = world.ownHost ?? {};
+  const ownIds = [networkId, hostBootId && `${hostBootId} host`];
   const looks = await Promise.all(
     picked.map(async (one): Promise<{ readonly place: Looked; readonly target: Target }> => {
       const { id } = one.instance;
@@ -185,10 +189,11 @@ export async function choosePlaces(
           ...(one.process && { process: one.process }),
           refused,
           processes,
+          cgroups: said("cgroup"),
           footprint,
           facts,
           also,
-          isOwnMachine: !client.isOneMachine && own.some((line) => line === world.ownHost?.networkId),
+          isOwnMachine: !client.isOneMachine && own.some((line) => ownIds.includes(line)),
         },
         target: { ...target, ...(node && { node: node.name }) },
       };
@@ -209,9 +214,13 @@ export async function choosePlaces(
 
 const requiresLinux = `[ -d /proc/sys ] || { echo 'refused: it has no /proc, and this fault needs Linux; a command fault works on any system'; exit 0; }`;
 
+/** Prints the boot id, which containers share with their host, but only on the host: in the kernel's initial namespaces. */
+const tellsIfHost = `if [ "$(readlink /proc/self/ns/pid)" = 'pid:[4026531836]' ] && [ /proc/self/ns/net -ef /proc/1/ns/net ]; then echo "own: $(cat /proc/sys/kernel/random/boot_id) host"; fi`;
+
 /** Prints the name and the addresses of a computer. */
 const tellsItself = `sed 's/^/own: /' /proc/sys/kernel/hostname
 echo "own: ${printsNetworkId}"
+${tellsIfHost}
 ip -o addr 2>/dev/null | sed -n 's/.* inet6\\{0,1\\} \\([0-9a-f.:]*\\).*/own: \\1/p'`;
 
 /**

@@ -3,7 +3,7 @@ import { messageOf, type Cluster, type MeshKind, type Pod } from "../../../core/
 import type { Environment } from "../../../environment/index.ts";
 import { isOwnPod, podTarget, workloadKey, type FaultContext } from "../../../kinds/index.ts";
 import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
-import { mostDown, targetPolicyRefusals, workloadSums } from "../../../planning/index.ts";
+import { mostDown, podLimitOf, targetPolicyRefusals, workloadSums } from "../../../planning/index.ts";
 import {
   byHandText,
   deletePodsByHand,
@@ -120,8 +120,8 @@ async function evict({ namespace, name, uid }: UnproxiedPod, context: FaultConte
     if (!pod) return undefined;
     const forbidden = whyForbidden(pod, cluster, world.environment);
     if (forbidden !== undefined) return forbidden;
-    const { desired, down, taken } = workloadSums([podTarget(pod)], cluster)[0]!;
-    if (taken > mostDown(world.environment.limits.podsOfWorkload, desired))
+    const { desired, down, taken, ...workload } = workloadSums([podTarget(pod)], cluster)[0]!;
+    if (taken > mostDown(podLimitOf(world.environment, workload), desired))
       return `${pod.workload} has no pod to spare`;
     if (taken > 0 && down > 0) {
       if (clock.now() < untilMs) continue;

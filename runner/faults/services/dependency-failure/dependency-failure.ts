@@ -50,6 +50,7 @@ const onMachines = changesMachines({
   settings: storedFailure,
   scripts: (failure, { key }) => dependencyScripts(key, failure, directDestination(failure.to)),
   ports: ({ to }) => (to.port === undefined ? undefined : [to.port]),
+  sparesHosts: () => true,
   describe: (failure, names) =>
     `add packet rules to ${names} so that ${describeFailure(failure)} (undone by removing the rules, which the machine does itself if necessary)`,
   onRestored(output, target, { services }) {

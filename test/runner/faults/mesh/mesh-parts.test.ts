@@ -7,7 +7,8 @@ import deploymentScale from "../../../../runner/faults/kubernetes/deployment-sca
 import rolloutRestart from "../../../../runner/faults/kubernetes/rollout-restart/rollout-restart.ts";
 import { undoFromRecord, type Fault } from "../../../../runner/kinds/index.ts";
 import { refusalsFor } from "../../../../runner/planning/index.ts";
-import { reachOf } from "../../../../runner/planning/plan.ts";
+import { blastRadiusOf } from "../../../../runner/planning/blast-radius.ts";
+import { harmOf } from "../../../../runner/planning/harm.ts";
 import { undoFault } from "../../../../runner/undoing/index.ts";
 import type { Scenario } from "../../../../scenarios/schema.ts";
 import { FakeAws } from "../aws/fake-aws.ts";
@@ -76,7 +77,9 @@ describe("select.mesh", () => {
       const plan = await one.plan(ofWeb(part));
       assert.deepEqual([names(plan), plan.objections], [expected, []]);
       assert.match(plan.says, /affects the whole mesh \(.*: 7 pods in shop\)/);
-      const radius = reachOf([{ ...plan, id: "f", kind: "k", when: "0s" }], one.aws.inventory());
+      const inventory = one.aws.inventory();
+      const harm = harmOf({ ...plan, id: "f", kind: "k", when: "0s" }, inventory);
+      const radius = { ...blastRadiusOf([harm], inventory), etcdMembersDown: 0 };
       assert.match(reachInWords(radius), /^(1 pod, and )?indirectly the whole mesh \(7 pods\)$/);
     });
 
