@@ -135,7 +135,9 @@ export const limitsSchema = z.strictObject({
     .int()
     .min(0)
     .optional()
-    .describe("How many targets that plugins list may be hit; none unless the environment sets this"),
+    .describe(
+      "How many targets that plugins list, or that commands name under `hits.external`, may be hit; none unless the environment sets this",
+    ),
   namespaces: z
     .array(z.string().min(1))
     .optional()

@@ -6,6 +6,7 @@ import {
   breakLock,
   endsAt,
   holdText,
+  isLocal,
   isOver,
   type LockRecord,
   type LockStore,
@@ -14,15 +15,16 @@ import { meant } from "../../scenarios/nearest.ts";
 import { heldLocks, lives, locksAndHolds, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
+import { requireNoneInForce } from "./still-in-force.ts";
 import { print, printJson, warn } from "../terminal/output.ts";
 
 /**
  * Shows who holds an environment's lock, or breaks it.
- * @throws Refused if the holder is alive
+ * @throws Refused if the holder is alive, or a fault that only its lock records is still in force
  */
 export async function locksCommand(options: OptionsOf<typeof status>): Promise<number> {
   const { breakLock: run } = options;
-  if (run !== undefined) return withStores(options, (stores) => breakLockOf(run, stores));
+  if (run !== undefined) return withStores(options, (stores) => breakLockOf(run, stores, options));
   const { locks: held, holds, unread } = await locksAndHolds(options);
   for (const why of unread) warn(`warning: ${why}`);
   if (options.json)
@@ -34,7 +36,11 @@ export async function locksCommand(options: OptionsOf<typeof status>): Promise<n
   return exitCodes.held;
 }
 
-async function breakLockOf(run: string, stores: readonly LockStore[]): Promise<number> {
+async function breakLockOf(
+  run: string,
+  stores: readonly LockStore[],
+  options: OptionsOf<typeof status>,
+): Promise<number> {
   const held = await heldLocks(stores);
   const one = held.find(({ record }) => record.run === run);
   if (!one) {
@@ -46,6 +52,8 @@ async function breakLockOf(run: string, stores: readonly LockStore[]): Promise<n
     throw new ExpectedError(`run ${run} holds no lock here; ${hint}`);
   }
   const { where } = one.store;
+  // `breakLock` refuses a live run with better advice.
+  if (!isLocal(one.record) || !lives(one.record)) await requireNoneInForce(one.record, options);
   await breakLock(one.store, run, realClock, recoveryWords);
   for (const place of stores.flatMap(allPlacesOf).filter((other) => other !== one.store))
     if ((await place.read())?.run === run) await breakLock(place, run, realClock, recoveryWords);

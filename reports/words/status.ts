@@ -16,7 +16,7 @@ const whyUnchecked = {
   partly: "part of its platform could not be searched",
   foreign: "you did not start the run on this machine, so its check was not run",
   plugin: "status doesn't run a plugin's code",
-  "no-check": "it has no check, such as a command's inForce",
+  "no-check": "it has no check",
 };
 
 export const statusWords = {
@@ -100,6 +100,8 @@ export const lockWords = {
       ...(record.stop ? [`  ${record.stop.by} asked it to stop at ${record.stop.at}`] : []),
     ].join("\n");
   },
+  stillInForce: ({ run, fault }: Record<"run" | "fault", string>) =>
+    `fault ${fault} of run ${run} is still in force, as its own check says, and only the lock keeps other runs away from it; undo it first: ${advice("recover --sweep")}`,
   broken: ({ run, folder }: LockRecord, where: string) =>
     `lock removed: ${where}; to undo what run ${run} may have left: firedrill recover ${quoted(folder)}`,
 };

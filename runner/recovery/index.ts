@@ -61,6 +61,7 @@ export {
 } from "./remnants.ts";
 export { sweepEnvironment } from "./sweep-environment.ts";
 export { sweepPrefix } from "./sweep-lock.ts";
+export { untaggedInForce } from "./sweep-untagged.ts";
 export { previewSweep, type FoundFault, type Stuck, type SweepNote, type Swept } from "./sweep.ts";
 export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, watchdogNeedsLease } from "./watchdog/job.ts";
 export { Hearing, startWatchdog, watchOver } from "./watchdog/process.ts";

@@ -11,7 +11,7 @@ type Untagged = ReturnType<typeof untaggedBy>[number];
  * it is in force. The opposite answer proves nothing: the check may only work on the machine that injected it.
  */
 export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept, input: SweepInput): Promise<Swept> {
-  const { world, kinds, clock, expiredOnly, environmentOfRun } = input;
+  const { world, clock, expiredOnly } = input;
   const undone = [...swept.undone];
   const forHuman = [...swept.forHuman];
   const notDue = [...(swept.notDue ?? [])];
@@ -25,10 +25,7 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
       notDue.push({ run, fault: id, expiresMs });
       continue;
     }
-    const fault = planned && Object.hasOwn(kinds.faults, planned.kind) ? kinds.faults[planned.kind] : undefined;
-    // The record is from before the injection, when no mark had been set.
-    const { marks: _marks, ...unmarked } = planned?.undo ?? {};
-    const record = fault ? await upgradedRecord(fault, unmarked, run, environmentOfRun) : unmarked;
+    const { fault, record } = await asPlanned(one, input);
     if (!planned || !fault || !(await isSeenInForce(fault, record, { id: run, drill: planned.drill }, input))) {
       // The lock's own text has the lost machine's paths.
       const undo = planned && fault && undoFromRecord(fault, record);
@@ -47,11 +44,32 @@ export async function sweepUntagged(untagged: readonly Untagged[], swept: Swept,
   return { ...swept, undone, forHuman, ...(expiredOnly && { notDue }) };
 }
 
+type CheckInput = Pick<SweepInput, "world" | "kinds" | "clock" | "environmentOfRun" | "note">;
+
+/** Those whose own check shows from here that they are in force. It changes nothing. */
+export async function untaggedInForce(untagged: readonly Untagged[], input: CheckInput): Promise<Untagged[]> {
+  const seen = untagged.map(async (one) => {
+    const { run, planned } = one;
+    const { fault, record } = await asPlanned(one, input);
+    return planned && fault && (await isSeenInForce(fault, record, { id: run, drill: planned.drill }, input))
+      ? [one]
+      : [];
+  });
+  return (await Promise.all(seen)).flat();
+}
+
+async function asPlanned({ run, planned }: Untagged, { kinds, environmentOfRun }: CheckInput) {
+  const fault = planned && Object.hasOwn(kinds.faults, planned.kind) ? kinds.faults[planned.kind] : undefined;
+  // The record is from before the injection, when no mark had been set.
+  const { marks: _marks, ...unmarked } = planned?.undo ?? {};
+  return { fault, record: fault ? await upgradedRecord(fault, unmarked, run, environmentOfRun) : unmarked };
+}
+
 async function isSeenInForce(
   fault: Fault,
   undo: UndoRecord,
   run: { readonly id: string; readonly drill: string },
-  { world, clock, note }: SweepInput,
+  { world, clock, note }: CheckInput,
 ): Promise<boolean> {
   if (!fault.isUntagged || !fault.isActive) return false;
   try {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { globSync, readdirSync, readFileSync } from "node:fs";
+import { globSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import type { Evidence } from "../../runner/campaigns/index.ts";
@@ -121,10 +121,10 @@ describe("the record of a run whose runner is lost", function () {
 
   it("is completed by the next run, which doesn't claim an undo that nobody has recorded", async () => {
     const id = await loseRun();
+    const { stderr } = await colleague.expect(3, "status", "--break-lock", id, ...env);
+    assert.match(stderr, /fault away of run \S+ is still in force/);
+    rmSync(join(runner.folder, "down"));
     await colleague.expect(0, "status", "--break-lock", id, ...env);
-    const { code, stderr } = await colleague.start(["run", "short.json", ...env, "--yes"]).ended;
-    // The fault is still in force, so this run is refused.
-    assert.deepEqual([code, notices()], [3, []], stderr);
     colleague.environment({
       store,
       notify: { webhooks: { pager: { url: runner.url, secret: "0123456789abcdef0123", on: ["abort"] } } },
