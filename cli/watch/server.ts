@@ -1,4 +1,4 @@
-import { createHash, timingSafeEqual } from "node:crypto";
+import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
 import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
@@ -11,6 +11,8 @@ type WallEvent = "now" | "picture";
 
 export interface WallServer {
   readonly port: number;
+  /** Where the page is. Every user of this machine can reach the port, so the path can't be guessed. */
+  readonly path: string;
   /** Sends the newest state to all viewers. A slow one gets it when it is ready, and skips the states in between. */
   send(event: WallEvent, data: string): void;
   close(): Promise<void>;
@@ -36,6 +38,7 @@ interface Watcher {
 export async function serveWall({ port, token, stop }: WallServerOptions): Promise<WallServer> {
   const newest = new Map<WallEvent, string>();
   const watchers = new Set<Watcher>();
+  const key = randomBytes(12).toString("hex");
 
   const give = (watcher: Watcher, event: WallEvent): void => {
     const data = newest.get(event);
@@ -64,7 +67,9 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
     request.resume();
     const why = whyRefused(request, (server.address() as AddressInfo).port);
     if (why !== undefined) return answer(response, 403, why);
-    const { method = "", url = "" } = request;
+    const { method = "" } = request;
+    const [, given, url = ""] = /^\/(\w+)(\/.*)$/.exec(request.url ?? "") ?? [];
+    if (!isToken(given, key)) return answer(response, 404, "open the whole address that firedrill watch printed");
     if (url === "/stop") {
       if (method !== "POST") return answer(response, 405, "to stop a run, POST with the token");
       if (!isToken(request.headers["x-firedrill-token"], token))
@@ -88,6 +93,7 @@ export async function serveWall({ port, token, stop }: WallServerOptions): Promi
   }
   return {
     port: (server.address() as AddressInfo).port,
+    path: `/${key}/`,
     send(event, data) {
       newest.set(event, data);
       for (const watcher of watchers) give(watcher, event);

@@ -104,7 +104,7 @@ async function onPage(
   };
   const server = await serveWall({ port, token, stop });
   print(
-    `watching ${fixed ?? `${environment === undefined ? "the newest run" : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}/\n\ntoken for the stop button: ${token}`,
+    `watching ${fixed ?? `${environment === undefined ? "the newest run" : environment}, drill after drill`}\n\n  http://127.0.0.1:${server.port}${server.path}\n\ntoken for the stop button: ${token}`,
   );
 
   let changed = true;

@@ -16,8 +16,8 @@ export function wallPage(): string {
 <meta name="color-scheme" content="light dark"/>
 <meta name="referrer" content="no-referrer"/>
 <title>firedrill</title>
-<link rel="stylesheet" href="/wall.css"/>
-<script defer="" src="/wall.js"></script>
+<link rel="stylesheet" href="wall.css"/>
+<script defer="" src="wall.js"></script>
 </head>
 <body class="wall">
 ${patterns}

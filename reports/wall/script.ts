@@ -38,7 +38,7 @@ function losing(why) {
   part('lost').hidden = why === '';
 }
 
-const source = new EventSource('/events');
+const source = new EventSource('events');
 source.addEventListener('now', (event) => {
   const state = JSON.parse(event.data);
   clock = state.clock;
@@ -79,7 +79,7 @@ part('stop').addEventListener('submit', async (event) => {
   const button = part('press');
   button.disabled = true;
   try {
-    const answer = await fetch('/stop', { method: 'POST', headers: { 'x-firedrill-token': part('token').value.trim() } });
+    const answer = await fetch('stop', { method: 'POST', headers: { 'x-firedrill-token': part('token').value.trim() } });
     part('said').textContent = await answer.text();
   } catch {
     part('said').textContent = 'not asked: no connection to firedrill watch';

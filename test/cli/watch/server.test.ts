@@ -20,7 +20,14 @@ describe("the live page on loopback", () => {
     path: string,
     headers: OutgoingHttpHeaders = {},
   ): Promise<{ status: number; text: string; headers: IncomingMessage["headers"] }> {
-    const asking = request({ port: server.port, host: "127.0.0.1", method, path, headers, agent: false });
+    const asking = request({
+      port: server.port,
+      host: "127.0.0.1",
+      method,
+      path: server.path + path.slice(1),
+      headers,
+      agent: false,
+    });
     asking.end();
     const [answer] = (await once(asking, "response")) as [IncomingMessage];
     let text = "";
@@ -47,6 +54,17 @@ describe("the live page on loopback", () => {
     }
     assert.equal((await ask("GET", "/../etc/passwd")).status, 404);
     assert.equal((await ask("PUT", "/")).status, 405);
+  });
+
+  it("shows nothing to another user of the machine, who only knows the port", async () => {
+    server.send("now", "the name of a drill");
+    for (const path of ["/", "/events", `/${token}/events`, `/0${server.path.slice(1)}events`]) {
+      const answer = await fetch(`http://127.0.0.1:${server.port}${path}`);
+      assert.deepEqual(
+        [answer.status, await answer.text()],
+        [404, "open the whole address that firedrill watch printed"],
+      );
+    }
   });
 
   it("stops a run only with the token", async () => {
@@ -105,7 +123,7 @@ describe("the live page on loopback", () => {
 
   /** Subscribes to the events. */
   async function watch(): Promise<{ heard(): string; until(pattern: RegExp): Promise<void>; end(): void }> {
-    const asking = get({ port: server.port, host: "127.0.0.1", path: "/events", agent: false });
+    const asking = get({ port: server.port, host: "127.0.0.1", path: `${server.path}events`, agent: false });
     const [answer] = (await once(asking, "response")) as [IncomingMessage];
     let text = "";
     answer.setEncoding("utf8").on("data", (chunk: string) => (text += chunk));
@@ -135,8 +153,8 @@ describe("the live page on loopback", () => {
     slow.on("error", () => undefined);
     await once(slow, "connect");
     slow.pause();
-    slow.write(`GET /events HTTP/1.1\r\nhost: 127.0.0.1:${server.port}\r\n\r\n`);
-    const quick = get({ port: server.port, host: "127.0.0.1", path: "/events", agent: false });
+    slow.write(`GET ${server.path}events HTTP/1.1\r\nhost: 127.0.0.1:${server.port}\r\n\r\n`);
+    const quick = get({ port: server.port, host: "127.0.0.1", path: `${server.path}events`, agent: false });
     const [answer] = (await once(quick, "response")) as [IncomingMessage];
     let tail = "";
     answer.setEncoding("utf8").on("data", (chunk: string) => (tail = (tail + chunk).slice(-100)));
