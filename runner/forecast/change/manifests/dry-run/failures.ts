@@ -83,7 +83,7 @@ function withoutValue(message: string): string {
   return `${opening[1]} value`;
 }
 
-/** Shorter values are too likely to be ordinary words of the message. */
+/** A shorter value occurs inside other words by chance, so it only counts as a word of its own. */
 const minSecretLength = 6;
 
 /** A webhook words its own message, and may quote anything. */
@@ -92,10 +92,14 @@ function withoutSecrets(text: string, object: ManifestObject): string {
   const encoded = object.kind === "Secret" ? valuesOf("data") : [];
   const plain = [...valuesOf("stringData"), ...encoded.map((one) => Buffer.from(one, "base64").toString())];
   const { name, namespace } = object.metadata;
-  return [...encoded, ...plain, ...plain.map((one) => Buffer.from(one).toString("base64")), ...variablesIn(object)]
-    .filter((value) => value.length >= minSecretLength && value !== name && value !== namespace)
+  // A variable such as REPLICAS=3 would hide the figures of a quota's message.
+  const variables = variablesIn(object).filter((value) => !/^(?:\d{1,3}|true|false)$/.test(value));
+  const patternOf = (value: string): string | RegExp =>
+    value.length < minSecretLength ? new RegExp(`(?<![\\w-])${RegExp.escape(value)}(?![\\w-])`, "g") : value;
+  return [...encoded, ...plain, ...plain.map((one) => Buffer.from(one).toString("base64")), ...variables]
+    .filter((value) => value !== "" && value !== name && value !== namespace)
     .sort((a, b) => b.length - a.length)
-    .reduce((rest, value) => rest.replaceAll(value, "(hidden)"), text);
+    .reduce((rest, value) => rest.replaceAll(patternOf(value), "(hidden)"), text);
 }
 
 function variablesIn(value: unknown): string[] {
