@@ -27,7 +27,12 @@ export const suiteDrillSchema = z.strictObject({
     .optional()
     .describe("What the rest of the suite and the baseline call it; by default the drill's name"),
   formerly: identifier.optional().describe("Its id before it was renamed, under which the baseline may still have it"),
-  set: z.record(identifier, parameterValue).default({}).describe("Values for the drill's parameters"),
+  set: z
+    .record(identifier, parameterValue)
+    .default({})
+    .describe(
+      "Values for the drill's parameters. A private one can come from a variable whose name starts with `FIREDRILL_SET_`, as in `${env:FIREDRILL_SET_LOGIN}`",
+    ),
   undoEarly: undoEarlyOverride,
   tags: z.array(identifier).default([]).describe("Tags in addition to those of the drill itself"),
   repeat: repeats.optional().describe("How many times it runs; overrides the suite's setting"),

@@ -69,7 +69,7 @@ export const requestShape = {
     .string()
     .optional()
     .describe(
-      "The request body, which is stored with the run. In the body, `url` and `headers`, `{{uuid}}` becomes a unique id for each request, and `{{n}}` its number",
+      "The request body, which is not recorded. In the body, `url` and `headers`, `{{uuid}}` becomes a unique id for each request, and `{{n}}` its number",
     ),
   expect: z
     .strictObject({

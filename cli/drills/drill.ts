@@ -3,7 +3,7 @@ import { ExpectedError } from "../../runner/core/index.ts";
 import {
   entryProbesOf,
   hideDrillSecrets,
-  hideSecretParameters,
+  hidePrivateParameters,
   requireRealSecrets,
   type Environment,
 } from "../../runner/environment/index.ts";
@@ -80,7 +80,7 @@ export async function chooseDrill(
       `${read.file} is a ${kind}; name one of its drills, or use firedrill ${kind === "suite" ? "gate" : "gameday"}`,
     );
   const chosen = await drillFor(read, source, kinds, options, environment);
-  hideDrillSecrets(chosen.scenario, mask);
+  hideDrillSecrets(chosen.scenario, kinds, mask);
   return chosen;
 }
 
@@ -114,7 +114,7 @@ async function drillFor(
 ): Promise<ChosenDrill> {
   const set = await completeSet(read, options.set ?? [], environment);
   const chosen = drillIn(read, source, kinds, { variantFor: environment, ...options, set });
-  hideSecretParameters(chosen.scenario, mask);
+  hidePrivateParameters(chosen.scenario, kinds, mask);
   return chosen;
 }
 

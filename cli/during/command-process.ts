@@ -19,15 +19,11 @@ export interface CommandProcess {
   forward(signal: NodeJS.Signals): Promise<void>;
 }
 
-/** Runs a command on this process's standard streams, and hands `onOutput` a copy of what it prints. */
-export function startCommand(
-  words: readonly string[],
-  env: NodeJS.ProcessEnv,
-  onOutput: (chunk: Buffer) => void,
-): CommandProcess {
+/** Runs a command on this process's standard streams. What it prints passes through them, so known secrets are masked. */
+export function startCommand(words: readonly string[], env: NodeJS.ProcessEnv): CommandProcess {
   const { child, target } = spawnCommand(words, env);
-  child.stdout?.on("data", (chunk: Buffer) => (process.stdout.write(chunk), onOutput(chunk)));
-  child.stderr?.on("data", (chunk: Buffer) => (process.stderr.write(chunk), onOutput(chunk)));
+  child.stdout?.on("data", (chunk: Buffer) => process.stdout.write(chunk));
+  child.stderr?.on("data", (chunk: Buffer) => process.stderr.write(chunk));
   const closed = new Promise<true>((resolve) => void child.once("close", () => resolve(true)));
   const relay = target.then((pid) => (pid === undefined ? undefined : relaySignals(pid)));
   let isSignalled = false;
@@ -76,7 +72,7 @@ function spawnCommand(words: readonly string[], env: NodeJS.ProcessEnv): Spawned
 }
 
 /**
- * `script` gives the command a terminal of its own, so that its output can be captured. Signals bypass `script`, which
+ * `script` gives the command a terminal of its own, so that its output can be masked. Signals bypass `script`, which
  * would follow them with SIGKILL.
  */
 function spawnInTerminal(script: string, words: readonly string[], env: NodeJS.ProcessEnv): Spawned {

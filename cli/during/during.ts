@@ -1,10 +1,10 @@
 import { hash } from "node:crypto";
 import { commandWords } from "../../reports/words/live.ts";
 import { exitCodes, ExpectedError, randomSeed, realClock, workOfCommand } from "../../runner/core/index.ts";
-import { hideDrillSecrets, type Environment } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, recordedDrill, type Environment } from "../../runner/environment/index.ts";
 import { runDrill } from "../../runner/execution/index.ts";
 import { runId } from "../../runner/journal/index.ts";
-import { loadKinds, type Fault } from "../../runner/kinds/index.ts";
+import { loadKinds, type Fault, type Kinds } from "../../runner/kinds/index.ts";
 import { patiently, noRequestsWarning } from "../../runner/planning/index.ts";
 import { readGroups, visibleNamespaces } from "../../runner/platform/index.ts";
 import { runsOnce } from "../../scenarios/once.ts";
@@ -26,6 +26,7 @@ import { environmentFor, inPlaceOfFaults, scenarioFor, shownProbe, type Discover
 import { servicesToWatch } from "./services.ts";
 import { explainWaiting } from "./waiting.ts";
 import { withVerifiedWorld } from "../platform/inspect.ts";
+import { shownUrl } from "../../scenarios/private-values.ts";
 
 /** @returns the SLOs' exit code; if they held and the command failed, {@link exitCodes.commandFailed} */
 export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {
@@ -35,13 +36,13 @@ export async function duringCommand(words: readonly string[], options: WatchOpti
   if (options.for !== undefined) return observeCommand(options.for, options);
   const { environment } = await requireEnvironment(options, "to watch");
   const say = (line: string): void => warn(`firedrill: ${line}`);
-  const name = commandName(words, process.env, mask);
+  const name = commandName(words, mask);
   const followed = followCommand(words, name, { say, isWatching: (): boolean => !signals.isCancelled() });
   const watched = await watchedRun({ command: name }, options, environment, followed.fault);
   const signals = handleSignals(followed.running);
   const judged = await runDrill({
     ...watched,
-    command: `${shellWords(["firedrill", "during", ...watchWords(options)])} -- ${name}`,
+    command: `${shellWords(["firedrill", "during", ...watchWords(options, watched.kinds)])} -- ${name}`,
     interrupt: signals.interrupt,
     // Only the command breaks anything, and the user typed it.
     async confirm({ scenario, routes = [], writes = [], caveats = [], whyNoRequests }) {
@@ -107,7 +108,7 @@ async function observeCommand(time: string, options: WatchOptions): Promise<numb
   let live: LiveOutput | undefined;
   const judged = await runDrill({
     ...watched,
-    command: shellWords(["firedrill", "during", "--for", time, ...watchWords(options)]),
+    command: shellWords(["firedrill", "during", "--for", time, ...watchWords(options, watched.kinds)]),
     interrupt: interruptSignal("the reports are being written; firedrill will then exit"),
     async confirm() {
       live = await liveOutput(process.stdout, { verbose: options.verbose });
@@ -125,14 +126,14 @@ async function observeCommand(time: string, options: WatchOptions): Promise<numb
 type WatchOptions = OptionsOf<typeof during>;
 
 /** For the command that repeats the measurement. */
-function watchWords(options: WatchOptions): string[] {
+function watchWords(options: WatchOptions, kinds: Kinds): string[] {
   return [
     ...platformWords(options),
     ...optionWords("--name", options.name),
     ...optionWords("--drill", options.drill),
     ...optionWords("--set", ...options.set),
-    ...optionWords("--probe", ...options.probe.map(shownProbe)),
-    ...optionWords("--service", ...options.service),
+    ...optionWords("--probe", ...options.probe.map((text) => shownProbe(text, kinds))),
+    ...optionWords("--service", ...options.service.map((text) => text.replace(/\/[^?]*\?.*/s, shownUrl))),
     ...optionWords("--pod-starts", ...options.podStarts),
     ...optionWords("--objective", ...options.objective),
   ];
@@ -149,10 +150,10 @@ async function watchedRun(work: Work, options: WatchOptions, environment: Enviro
   const scenario = chosen
     ? inPlaceOfFaults(chosen.scenario, work, name)
     : scenarioFor({ work, name, probes, objectives, services, podStarts, ...found }, environment, kinds);
-  hideDrillSecrets(scenario, mask);
+  hideDrillSecrets(scenario, kinds, mask);
   const drillFile = chosen
     ? await drillOrigin(chosen.read)
-    : { path: source, sha256: hash("sha256", JSON.stringify(scenario)) };
+    : { path: source, sha256: hash("sha256", JSON.stringify(recordedDrill(scenario, kinds))) };
   comeFirst();
   warnOfLocalLock(environment);
   const [seed, id, by] = [randomSeed(), runId(scenario.name, realClock.wall()), whoRuns(environment, process.env)];

@@ -1,16 +1,14 @@
 import { existsSync } from "node:fs";
-import { stripVTControlCharacters } from "node:util";
 import { z } from "zod";
 import { findProgram } from "../../lab/programs.ts";
 import { commandWords } from "../../reports/words/live.ts";
-import { ExpectedError, maskForProgram, messageOf, type Mask } from "../../runner/core/index.ts";
+import { ExpectedError, messageOf, type Mask } from "../../runner/core/index.ts";
 import { defineFault, type Fault } from "../../runner/kinds/index.ts";
 import { shellWords } from "../terminal/arguments.ts";
-import { mask } from "../terminal/output.ts";
 import { startCommand, type CommandProcess } from "./command-process.ts";
 import { commandVariables } from "./lab-variables.ts";
+import { shownCommand } from "../../scenarios/private-values.ts";
 
-const mostLines = 500;
 /** A command that never ends would keep the environment's lock for ever. */
 export const longestMs = 6 * 60 * 60_000;
 
@@ -23,7 +21,7 @@ interface FollowedCommand {
 }
 
 /**
- * A command as a drill's only fault. It uses the terminal as usual, and its output appears on the timeline.
+ * A command as a drill's only fault. It uses the terminal as usual, and its output is not recorded.
  *
  * @param text its name in all output
  */
@@ -35,7 +33,6 @@ export function followCommand(
   let running: CommandProcess | undefined;
   let exitCode: number | undefined;
   let said = "";
-  const given = maskForProgram(words, env);
   const program = words[0]!;
   if (program.includes("/") ? !existsSync(program) : findProgram(program) === undefined) {
     // Not about a run: a hint for a mistyped command line.
@@ -43,23 +40,17 @@ export function followCommand(
     throw new ExpectedError(`there is no program ${program}; ${hint}`);
   }
 
-  const run = async (note: (line: string) => void, abandoned: AbortSignal): Promise<void> => {
+  const run = async (abandoned: AbortSignal): Promise<void> => {
     const startMs = performance.now();
     say(`steady; now running: ${text}`);
-    let lines = 0;
-    const hear = lineReader(
-      (line) =>
-        void ((lines += 1) <= mostLines && !abandoned.aborted && note(given.text(mask.text(line)).slice(0, 300))),
-    );
     try {
-      running = startCommand(words, env, hear);
+      running = startCommand(words, env);
       exitCode = await running.exited;
     } catch (error) {
       throw new ExpectedError(`${program} can't be started: ${messageOf(error)}`);
     } finally {
       running = undefined;
     }
-    if (lines > mostLines && !abandoned.aborted) note(`… and ${lines - mostLines} more lines`);
     said = commandWords.ended(exitCode, performance.now() - startMs);
     say(isWatching() && !abandoned.aborted ? commandWords.stillWatching(said) : said);
   };
@@ -72,7 +63,7 @@ export function followCommand(
     isSelfVerifying: true,
     timeouts: { injectMs: longestMs },
     describe: () => text,
-    inject: (_settings, { note, output = note, signal }) => run(output, signal),
+    inject: (_settings, { signal }) => run(signal),
     isActive: () => [
       { id: "command", active: exitCode !== undefined, says: said, ...(exitCode === undefined ? {} : { exitCode }) },
     ],
@@ -87,41 +78,17 @@ export function followCommand(
 /** Without the variables that firedrill set for itself. */
 const env = commandVariables(process.env);
 
-/** Whole lines as people see them: without colours, and only the last state of a progress bar. */
-function lineReader(each: (line: string) => void): (chunk: Buffer) => void {
-  let rest = "";
-  return (chunk) => {
-    const lines = (rest + chunk.toString()).split("\n");
-    rest = lines.pop()!.slice(-4_000);
-    for (const line of lines) {
-      const seen = stripVTControlCharacters(line)
-        .replace(/\r$/, "")
-        .split("\r")
-        .at(-1)!
-        // oxlint-disable-next-line no-control-regex
-        .replaceAll(/[\u0000-\u001F]/g, " ")
-        .trim();
-      if (seen !== "") each(seen);
-    }
-  };
-}
-
-/**
- * Only the program and its subcommand are recorded, such as `helm upgrade …`: any other word may be a secret.
- *
- * @param variables what a shell may have expanded into it
- */
-export function commandName(words: readonly string[], variables: NodeJS.ProcessEnv, mask: Pick<Mask, "text">): string {
+/** Only the program and its subcommand or script are recorded, such as `helm upgrade …`, so that its runs share a name. */
+export function commandName(words: readonly string[], mask: Pick<Mask, "text">): string {
   // For a shell's command line, use the command that it runs.
   const line = /^(\S*\/)?(ba|da|z)?sh (-\w+ )*-\w*c$/;
   const lineAt = words.findIndex((_word, index) => line.test(words.slice(0, index).join(" ")));
   const inLine = lineAt === -1 ? [] : words[lineAt]!.trim().split(/\s+/);
   const [program = "", ...args] = /^[\w./-]+$/.test(inLine[0] ?? "") ? inLine : words;
-  const values = new Set(Object.values(variables));
   const at = args.findIndex((word) => /^[a-z]/i.test(word));
   const first = args[at] ?? "";
-  const mayBeValue = /^-[^=]*$/.test(args[at - 1] ?? "") || values.has(first);
-  const isSubcommand = !mayBeValue && (/^[a-z][a-z-]{0,23}$/.test(first) || existsSync(first));
+  const mayBeValue = /^-[^=]*$/.test(args[at - 1] ?? "");
+  const isSubcommand = !mayBeValue && at !== -1 && (shownCommand([program, first])[1] === first || existsSync(first));
   const name = [program, ...(isSubcommand ? [first] : [])].map((word) => mask.text(word));
   return `${shellWords(name)}${name.length < words.length ? " …" : ""}`;
 }

@@ -1,7 +1,7 @@
 import { parse } from "yaml";
 import { z } from "zod";
 import { ExpectedError, masked, workOfCommand, type Group } from "../../runner/core/index.ts";
-import { isSecretKey, requireRealSecrets, type Environment } from "../../runner/environment/index.ts";
+import { shownSetting, requireRealSecrets, type Environment } from "../../runner/environment/index.ts";
 import { withDefaults, type Kinds } from "../../runner/kinds/index.ts";
 import { formatDuration } from "../../scenarios/duration.ts";
 import { observersNeed } from "../../scenarios/observers.ts";
@@ -14,6 +14,7 @@ import { parseService, serviceSchema } from "../../scenarios/service.ts";
 import { longestMs } from "./followed-command.ts";
 import { rateForEach } from "./services.ts";
 import { isMapping } from "../../scenarios/yaml-tree.ts";
+import { shownUrl } from "../../scenarios/private-values.ts";
 
 export type Work = { readonly command: string } | { readonly forMs: number };
 
@@ -56,9 +57,9 @@ export function scenarioFor(
 ): Scenario {
   for (const text of probes) {
     const hint = /^\s*https?:\/\//.test(text)
-      ? `put its kind first: 'http ${shownProbe(text).trim()}'`
+      ? `put its kind first: 'http ${shownProbe(text, kinds).trim()}'`
       : meant(text.trim().split(/\s/)[0]!, Object.keys(kinds.probes));
-    if (hint) throw new ExpectedError(`--probe is "${shownProbe(text)}"; ${hint}`);
+    if (hint) throw new ExpectedError(`--probe is "${shownProbe(text, kinds)}"; ${hint}`);
   }
   const watched: Probes =
     probes.length === 0
@@ -113,15 +114,18 @@ export function scenarioFor(
   return scenario;
 }
 
-/** The value of a `--probe` without its secrets. Words that follow a secret are hidden too, as they may be its rest. */
-export function shownProbe(text: string): string {
-  let isSecret = false;
+/** The value of a `--probe` without its private values. Words that follow one are hidden too, as they may be its rest. */
+export function shownProbe(text: string, kinds: Kinds): string {
+  const { schema } = kindNamed(kinds.probes, text.trim().split(/\s/)[0]) ?? {};
+  let isPrivate = false;
   return text.replaceAll(/\S+/g, (word) => {
-    const [, key, field, value] = keyAndValue.exec(word) ?? [];
-    if (key === undefined) return isSecret && !word.includes("://") ? masked : word;
+    const [, key, field, value = ""] = keyAndValue.exec(word) ?? [];
+    if (key === undefined) return isPrivate && !word.includes("://") ? masked : shownUrl(word);
     const path = field === undefined ? [key] : [key, field];
-    isSecret = isSecretKey(path, value);
-    return isSecret ? `${path.join(".")}=${masked}` : word;
+    // A mistyped key is no reason to show its value.
+    const shown = shownSetting(path, value, schema && key in schema.shape ? schema : undefined);
+    isPrivate = shown === masked;
+    return `${path.join(".")}=${String(shown)}`;
   });
 }
 
@@ -246,7 +250,7 @@ function asProbe(text: string, index: number, kinds: Kinds): [string, { kind: st
   }
   if (more.length > 0 || (main === undefined ? value !== undefined : !(main in settings || "service" in settings)))
     throw new ExpectedError(
-      `--probe is "${shownProbe(text)}"; give '${main === undefined ? "http <url>" : `${kind} <${main}>`}', or a kind such as etcd-write (firedrill list probes)`,
+      `--probe is "${shownProbe(text, kinds)}"; give '${main === undefined ? "http <url>" : `${kind} <${main}>`}', or a kind such as etcd-write (firedrill list probes)`,
     );
   const host =
     URL.parse(value?.includes("://") ? value : `http://${value ?? kind}`)

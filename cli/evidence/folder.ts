@@ -6,8 +6,17 @@ import type { Readable } from "node:stream";
 import { evidencePage } from "../../reports/evidence/page.ts";
 import { findingsCsv, testsCsv } from "../../reports/evidence/tables.ts";
 import type { Evidence } from "../../runner/campaigns/index.ts";
-import { ExpectedError, hasCode, messageOf, privateFile, privateFolder, signWithSsh } from "../../runner/core/index.ts";
+import {
+  ExpectedError,
+  hasCode,
+  messageOf,
+  privateFile,
+  privateFolder,
+  signWithSsh,
+  writeRecord,
+} from "../../runner/core/index.ts";
 import { fileHash } from "../../runner/journal/index.ts";
+import { mask } from "../terminal/output.ts";
 
 const sumsFile = "SHA256SUMS";
 
@@ -76,7 +85,9 @@ export class EvidenceFolder {
   }
 
   async #write(file: string, content: string | Readable): Promise<void> {
-    await writeFile(join(this.path, file), content, privateFile);
+    const write = (safe: string | Readable) => writeFile(join(this.path, file), safe, privateFile);
+    // A stream is a journal, which was masked as it was written, and has to keep its hashes.
+    await (typeof content === "string" ? writeRecord(content, mask, write) : write(content));
     this.#files.push(file);
   }
 }

@@ -7,7 +7,6 @@ import {
   randomSeed,
   realClock,
   refusalText,
-  replaceFile,
 } from "../../runner/core/index.ts";
 import { withCampaign } from "../../runner/campaigns/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
@@ -26,6 +25,7 @@ import { warn, writing } from "../terminal/output.ts";
 import type { forecast } from "./command.ts";
 import { campaignHost } from "../campaign/host.ts";
 import { interruptSignal } from "../terminal/processes.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 /** Reads only the runs of drills that settle claims. */
 export async function provingRuns({ claims }: Pick<Forecast, "claims">, out: string): Promise<ProvingRun[]> {
@@ -132,7 +132,7 @@ async function writeSuite(claims: readonly Claim[], out: string): Promise<string
   };
   const write = async (): Promise<void> => {
     await mkdir(out, privateFolder);
-    replaceFile(path, `${JSON.stringify(suite, null, 2)}\n`);
+    saveRecord(path, `${JSON.stringify(suite, null, 2)}\n`);
   };
   await writing(path, write, "; specify where to keep runs with --out");
   return path;

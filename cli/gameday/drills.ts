@@ -1,5 +1,5 @@
 import type { Candidate, Drills } from "../../runner/campaigns/index.ts";
-import { secretParameters, type Environment } from "../../runner/environment/index.ts";
+import { privateParameters, type Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { catalogue } from "../../scenarios/find.ts";
 import { namedIn, type Gameday, type GamedayStep } from "../../scenarios/gameday.ts";
@@ -35,7 +35,7 @@ export async function drillsOf(
         variantFor: environment,
       });
       requireParameters(read, settingTexts(set));
-      const names = secretParameters(scenario).flatMap((one) => [one, scenario.parameters[one]!.formerly]);
+      const names = privateParameters(scenario, kinds).flatMap((one) => [one, scenario.parameters[one]!.formerly]);
       const secretSet = Object.entries(set ?? {}).filter(([key]) => names.includes(key));
       for (const text of settingTexts(Object.fromEntries(secretSet))) secrets.add(text);
       byName.set(name, { drill: path, title: scenario.title, tags: scenario.tags });

@@ -11,7 +11,7 @@ import { advice, ExpectedError, jsonOf, list, number, passedOn, text } from "../
 import { isRunId } from "../../runner/journal/index.ts";
 import { reportCampaign } from "../results/campaign.ts";
 import { reportedRun, writeFiles } from "../results/judged-run.ts";
-import { mask, warn } from "../terminal/output.ts";
+import { warn } from "../terminal/output.ts";
 import { gateFile } from "../results/gate-record.ts";
 import { verdictFields } from "../../runner/judging/index.ts";
 import { inOneMessage } from "../../reports/words/verdict/fields.ts";
@@ -20,8 +20,7 @@ const pageFile = "report.html";
 
 /** Returns its path. A page that can't be written is a warning, and doesn't change the gate's result. */
 export async function writePage(folder: string, result: GateResult): Promise<string> {
-  for (const failure of (await writeFiles(folder, [[pageFile, () => mask.text(gatePage(result))]])).failures)
-    warn(failure);
+  for (const failure of (await writeFiles(folder, [[pageFile, () => gatePage(result)]])).failures) warn(failure);
   return join(folder, pageFile);
 }
 

@@ -11,6 +11,8 @@ import { sizeLimitBytes } from "../../scenarios/yaml-tree.ts";
 import { chooseDrill, chooseListedDrill, requireParameters, type KindsFor } from "../drills/drill.ts";
 import { repositoryTop } from "../git.ts";
 import type { Platforms } from "../campaign/host.ts";
+import { recordedDrill } from "../../runner/environment/index.ts";
+import { withAskedValues } from "./asked-values.ts";
 
 export interface ChosenSuite {
   readonly suite: Suite;
@@ -67,7 +69,7 @@ export async function drillLoader(
   return async (listed) => {
     const environment = listed.in ?? null;
     const source = sourceOf(listed, folder);
-    const set = settingTexts(listed.set);
+    const set = settingTexts(withAskedValues(listed, process.env));
     const kinds = await kindsFor.get(listed.in)!(source);
     const variantFor = platforms?.get(environment)?.environment;
     const { scenario, read } = await choose(source, kinds, { set, variantFor });
@@ -90,7 +92,7 @@ export async function drillLoader(
       after: listed.after,
       beside: listed.beside,
       environment,
-      measure: measureOf(scenario),
+      measure: measureOf(recordedDrill(scenario, kinds)),
       formerMeasures: formerMeasuresOf(scenario),
       place,
       slos: sloLines(read.text).map((line) => (isOurs ? { file: ownFile, line } : place)),

@@ -6,7 +6,7 @@ import { trendPage } from "../../reports/past/trend-page.ts";
 import { trendText } from "../../reports/past/trend-text.ts";
 import { recordWords } from "../../reports/words/evidence.ts";
 import { listingOf, trendOf, type Filter, type Listing } from "../../runner/history/index.ts";
-import { advice, exitCodes, ExpectedError, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { advice, exitCodes, ExpectedError, privateFolder } from "../../runner/core/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import { runNames } from "../../runner/recovery/index.ts";
 import { meant } from "../../scenarios/nearest.ts";
@@ -18,6 +18,7 @@ import type { history } from "./command.ts";
 import { mayPass, momentOf } from "../results/read-runs.ts";
 import { readTeamRuns } from "./team-runs.ts";
 import type { Style } from "../../reports/format.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 type Options = OptionsOf<typeof history>;
 
@@ -105,5 +106,5 @@ export async function show<T extends Pick<Listing, "incomplete">>(
 const writePage = (path: string, text: string): Promise<void> =>
   writing(path, () => {
     mkdirSync(dirname(path), privateFolder);
-    replaceFile(path, text);
+    saveRecord(path, text);
   });

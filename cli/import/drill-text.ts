@@ -1,7 +1,8 @@
 import { stringify } from "yaml";
 import { formatDuration } from "../../scenarios/duration.ts";
-import { reference } from "../../scenarios/load.ts";
-import { isMapping } from "../../scenarios/yaml-tree.ts";
+import { reference, type Vocabulary } from "../../scenarios/load.ts";
+import { withSecretsAsParameters } from "../../runner/environment/index.ts";
+import { isMapping, type Path } from "../../scenarios/yaml-tree.ts";
 import { parameterIn } from "./configuration.ts";
 import {
   identifierOf,
@@ -27,7 +28,7 @@ export function noteText({ fate, path, why }: Note): string {
 }
 
 /** The drill's file. It begins with a comment for each field of the original that was not simply kept. */
-export function drillText({ source, name, title, why, tags, faults, probes }: Experiment): string {
+export function drillText({ source, name, title, why, tags, faults, probes }: Experiment, kinds: Vocabulary): string {
   const watched =
     probes.length > 0
       ? probes
@@ -68,7 +69,16 @@ export function drillText({ source, name, title, why, tags, faults, probes }: Ex
   const parameters: Record<string, object> = {};
   const rest = asTexts(drill, parameters) as object;
   const head = asTexts({ name, title, why, ...(tags.length > 0 && { tags }) }, {}) as object;
-  return `${comment}${stringify({ ...head, ...(Object.keys(parameters).length > 0 && { parameters }), ...rest }, { lineWidth: 0 })}`;
+  const { parameters: all, ...body } = withSecretsAsParameters({ parameters, ...rest }, kinds, isNotSent).drill;
+  return `${comment}${stringify({ ...head, ...(Object.keys(all).length > 0 && { parameters: all }), ...body }, { lineWidth: 0 })}`;
+}
+
+/** The drill is meant to be committed, so what it would send becomes a parameter. The rest says what it tests. */
+function isNotSent(setting: Path): boolean {
+  return (
+    setting.includes("expect") ||
+    !setting.some((key) => /url|path|body|headers|quer|pass|secret|token|key/i.test(String(key)))
+  );
 }
 
 function lengthOf({ piece, lastsMs = 0 }: Step): number {

@@ -74,7 +74,7 @@ export function obstacleTo({ source, faults }: Experiment): string | undefined {
 /** @returns why it was not written, if it wasn't */
 async function writeDrill(experiment: Experiment, folder: string, vocabulary: Vocabulary): Promise<string | undefined> {
   const path = join(folder, `${experiment.name}.yaml`);
-  const text = drillText(experiment);
+  const text = drillText(experiment, vocabulary);
   const parameters = Object.keys((parse(text) as { parameters?: object }).parameters ?? {});
   // A URL is valid wherever an experiment may have a variable.
   const set = Object.fromEntries(parameters.map((one) => [one, "http://a/"]));

@@ -1,6 +1,6 @@
 import { join, relative } from "node:path";
 import { watchBeyond, type Launcher, type MarginRun } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, FailedAfterStart, realClock, replaceFile } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, FailedAfterStart, realClock } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { ownLab } from "../platform/environment-file.ts";
@@ -10,6 +10,7 @@ import { runHere } from "../run/run-here.ts";
 import { drillWords, platformWords, shellWords, type NamedPlatform } from "../terminal/arguments.ts";
 import { warn, warnOnce } from "../terminal/output.ts";
 import type { VariedDrill } from "./varied-drill.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 /**
  * Runs in this process: if it is killed, no run is left with nobody to end its faults early.
@@ -27,7 +28,7 @@ export function marginLauncher(
     try {
       const { text, set, scenario } = drillAt(value);
       const file = relative(".", join(folder, `drill-${number}.yaml`));
-      replaceFile(file, text);
+      saveRecord(file, text);
       const hasLoad =
         scenario.load !== undefined ||
         Object.values(scenario.probes).some((spec) => "rate" in spec && kinds.probes[spec.kind]?.traffic?.(spec));

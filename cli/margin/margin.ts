@@ -21,7 +21,7 @@ import {
   type PlanAt,
   type Question,
 } from "../../runner/campaigns/index.ts";
-import { ExpectedError, hashOf, randomSeed, realClock, Refused, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, hashOf, randomSeed, realClock, Refused, slowHashOf } from "../../runner/core/index.ts";
 import { platformKey, type Environment } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { loadKinds, type Kinds } from "../../runner/kinds/index.ts";
@@ -44,6 +44,7 @@ import type { margin as declared } from "./command.ts";
 import { marginLauncher } from "./launcher.ts";
 import { variedDrill, type VariedDrill } from "./varied-drill.ts";
 import { campaignHost, onePlatform } from "../campaign/host.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 type MarginOptions = OptionsOf<typeof declared>;
 
@@ -70,7 +71,13 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
   requireUnprotected(environment);
   comeFirst();
 
-  const key = hashOf([drill.read.text, options.set, range, ownLab() ? "lab" : platformKey(environment)]);
+  // Its state has the key, from which nobody may guess a private parameter.
+  const key = (drill.at(range.from).set.length > 0 ? slowHashOf : hashOf)([
+    drill.read.text,
+    options.set,
+    range,
+    ownLab() ? "lab" : platformKey(environment),
+  ]);
   const before = await marginsWith(out, key);
   const last = options.fresh ? undefined : before[0];
   let state = (last && (await resumed(last, environment, out))) ?? newState(key, options);
@@ -116,7 +123,7 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
     const [startMs, spentMs] = [realClock.now(), state.tookMs];
     const save = (change: Partial<MarginState>): void => {
       state = { ...state, ...change, tookMs: spentMs + realClock.now() - startMs };
-      writeState(out, state);
+      writeState(out, state, mask);
     };
     await writing(out, () => save({}), "; specify where to keep runs with --out");
     const outcome = await runMargin(campaign, {
@@ -144,8 +151,8 @@ export async function marginCommand(source: string, options: MarginOptions): Pro
     const [page, record] = [join(folder, "report.html"), join(folder, "margin.json")];
     if (options.json) printJson(result);
     else print(`\n${marginText(result, terminalColumns(process.stdout))}\n\n${page}\n${record}`);
-    replaceFile(record, mask.text(`${JSON.stringify(result, null, 2)}\n`));
-    replaceFile(page, mask.text(marginPage(result)));
+    saveRecord(record, `${JSON.stringify(result, null, 2)}\n`);
+    saveRecord(page, marginPage(result));
     return result.exitCode;
   });
 }

@@ -2,7 +2,7 @@ import { stringify } from "yaml";
 import { written, type Range } from "../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../runner/core/index.ts";
 import { type Environment } from "../../runner/environment/index.ts";
-import { hideDrillSecrets, secretParameters, withSecretsAsParameters } from "../../runner/environment/index.ts";
+import { hideDrillSecrets, privateParameters, withSecretsAsParameters } from "../../runner/environment/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import type { DrillFile } from "../../scenarios/find.ts";
 import { ScenarioError } from "../../scenarios/load.ts";
@@ -52,17 +52,18 @@ export async function variedDrill(
   if (given.some((one) => currentName(declarations, one.split("=")[0]!) === name))
     throw new ExpectedError(`--set and --vary both name ${name}; leave out the --set`);
   const set = await completeSet(read, given, environment);
-  const { parameters, faults } = drillIn(read, source, kinds, {
+  const { scenario: loaded } = drillIn(read, source, kinds, {
     variantFor: environment,
     set: isParameter ? [...set, `${name}=${written(range.from, unit)}`] : set,
-  }).scenario;
+  });
+  const { parameters, faults } = loaded;
   if (faults.length === 0)
     throw new ExpectedError(`${source} has no faults; margin needs a drill that breaks something`);
   const path = isParameter ? ["parameters", name, "default"] : pathIn(original as Mapping, name);
   const places = isParameter ? parameters[name]!.usedAt.map(pathKeys) : [path.map(String)];
   const inFaults = places.filter(([section]) => section === "faults");
 
-  const secrets = secretParameters({ parameters });
+  const secrets = privateParameters(loaded, kinds);
   // The parameters that every drill takes have no declaration that could hold their value.
   const secretSet = Object.entries(parameters).flatMap(([key, { value }]) =>
     secrets.includes(key) || !declarations.has(key) ? [`${key}=${value}`] : [],
@@ -93,12 +94,12 @@ export async function variedDrill(
     whole.parameters = Object.fromEntries(
       Object.entries(whole.parameters as Mapping).filter(([key]) => rest.includes(`"$${key}"`)),
     );
-    const file = withSecretsAsParameters(whole);
+    const file = withSecretsAsParameters(whole, kinds);
     const text = stringify(file.drill, { aliasDuplicateObjects: false });
     const left = [...secretSet, ...settingTexts(file.set)];
     try {
       const { scenario } = drillIn({ ...read, text }, source, kinds, { set: left, variantFor: environment });
-      hideDrillSecrets(scenario, mask);
+      hideDrillSecrets(scenario, kinds, mask);
       return { text, set: left, scenario };
     } catch (error) {
       if (!(error instanceof ScenarioError)) throw error;

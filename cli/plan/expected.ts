@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expectationInWords } from "../../reports/words/expectations.ts";
 import { counterpartsOf, expectedOf, summaryOf, type RunSummary } from "../../runner/history/index.ts";
 import { hasCode, ignoreError, type Counterpart, type Expectation } from "../../runner/core/index.ts";
-import type { Environment } from "../../runner/environment/index.ts";
+import { recordedDrill, type Environment } from "../../runner/environment/index.ts";
 import { partsOfRunName } from "../../runner/journal/index.ts";
 import type { Kinds } from "../../runner/kinds/index.ts";
 import { predict, type Prepared } from "../../runner/planning/index.ts";
@@ -37,7 +37,7 @@ export function expectationsFor(
   return async (prepared) =>
     expectedOf(
       {
-        scenario: prepared.scenario,
+        scenario: recordedDrill(prepared.scenario, kinds),
         environment,
         ...platformOf(environment, prepared),
         plan: prepared.plan,
@@ -49,13 +49,16 @@ export function expectationsFor(
 
 /** Earlier runs to compare its responses with. Reads nothing for a drill without responses. */
 export function counterpartsFor(
-  { scenario, environment }: Pick<Drill, "scenario" | "environment">,
+  { scenario, environment, kinds }: Pick<Drill, "scenario" | "environment" | "kinds">,
   earlier: EarlierRuns,
 ): (prepared: Prepared) => Promise<readonly Counterpart[]> {
   return async (prepared) =>
     scenario.respond === undefined
       ? []
-      : counterpartsOf({ scenario, environment, ...platformOf(environment, prepared) }, await earlier());
+      : counterpartsOf(
+          { scenario: recordedDrill(scenario, kinds), environment, ...platformOf(environment, prepared) },
+          await earlier(),
+        );
 }
 
 /** Identifies the cluster that answers now: the file may have been copied, or its cluster recreated. */

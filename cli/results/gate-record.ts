@@ -10,8 +10,9 @@ import {
   type PlannedRun,
   type Reporter,
 } from "../../runner/campaigns/index.ts";
-import { ExpectedError, hasCode, messageOf, privateFolder, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, hasCode, messageOf, privateFolder } from "../../runner/core/index.ts";
 import { noSuchRun } from "../terminal/mistyped.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 export const gateFile = "gate.json";
 
@@ -64,7 +65,7 @@ export function writeRecord(folder: string, result: GateResult, baselinePath: st
     notRun: notRun.map(({ drill, round, why }) => ({ drill: drill.id, round, why })),
   };
   const path = join(folder, gateFile);
-  replaceFile(path, `${JSON.stringify(record, null, 2)}\n`);
+  saveRecord(path, `${JSON.stringify(record, null, 2)}\n`);
   return path;
 }
 
@@ -121,7 +122,7 @@ export function progressRecorder(folder: string, suite: string, drills: readonly
     const progress: GateProgress = { suite, all, done, next: waiting[0] ?? null };
     // `git clean` may have removed it.
     mkdirSync(folder, privateFolder);
-    replaceFile(join(folder, progressFile), JSON.stringify(progress));
+    saveRecord(join(folder, progressFile), JSON.stringify(progress));
   };
   write(0);
   return {

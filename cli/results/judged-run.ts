@@ -11,11 +11,11 @@ import {
   parseFaultId,
   privateFolder,
   realClock,
-  replaceFile,
 } from "../../runner/core/index.ts";
 import { judgeRun, reportSchema, type JudgedRun, type RunFacts } from "../../runner/judging/index.ts";
 import { loadColours } from "../terminal/colours.ts";
 import { terminalColumns } from "../terminal/output.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 export async function reportOf(
   ...where: Parameters<typeof judgeRun>
@@ -87,7 +87,7 @@ export async function writeFiles(
   for (const [name, render] of files) {
     const path = join(folder, name);
     try {
-      replaceFile(path, await render());
+      saveRecord(path, await render());
       paths.push(path);
     } catch (error) {
       failures.push(`${path} could not be written: ${messageOf(error)}`);

@@ -60,7 +60,7 @@ export async function runCommand(name: string, options: RunOptions): Promise<num
     approval,
     allowProtected: options.allowProtected,
     interrupt: interruptSignal("still undoing; firedrill will then exit"),
-    compareWith: counterpartsFor({ scenario, environment }, earlier),
+    compareWith: counterpartsFor({ scenario, environment, kinds }, earlier),
     expect: expectationsFor({ scenario, environment, kinds, out: options.out }, earlier),
     async confirm(prepared: Prepared, stop: AbortSignal) {
       if (

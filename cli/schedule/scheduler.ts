@@ -21,7 +21,7 @@ import { withRunStore } from "../store/open.ts";
 import { uploadQueued } from "../store/upload-queued.ts";
 import { interruptSignal } from "../terminal/processes.ts";
 import { chooseListedDrill } from "../drills/drill.ts";
-import { print, visibleLines } from "../terminal/output.ts";
+import { mask, print, visibleLines } from "../terminal/output.ts";
 import { readSchedule, readSlot, scheduleOf, type ScheduleConfiguration } from "./configuration.ts";
 import { whatItLeft } from "./interrupted.ts";
 import { lockState } from "./state-lock.ts";
@@ -108,7 +108,7 @@ export async function scheduleCommand(file: string, options: OptionsOf<typeof de
   };
 
   const interrupt = interruptSignal("still stopping: the current drill is undoing its faults");
-  const state = await openStateFile(folder, realClock);
+  const state = await openStateFile(folder, realClock, mask);
   try {
     const lock = await lockState(folder, realClock, note);
     try {

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { stopWords } from "../../reports/words/stop.ts";
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
-import { hasSharedLock, sharedLockLine, usesDefaultLock, type Environment } from "../../runner/environment/index.ts";
+import { hasSharedLock, sharedLockLine, type Environment } from "../../runner/environment/index.ts";
 import {
   addHold,
   allPlacesOf,
@@ -14,7 +14,6 @@ import {
   localLockOf,
   releaseHolds,
   separate,
-  type Held,
   type Hold,
   type LockStore,
 } from "../../runner/recovery/index.ts";
@@ -36,8 +35,8 @@ export async function holdCommand(reason: string, options: NamedPlatform): Promi
   return withLockOf(chosen, async (stores, environment) => {
     if (!environment && (await recordsIn(stores)).length === 0 && (await hasDefault()))
       return holdCommand(reason, { env: usualEnvironmentFile });
-    if (!environment) return holdRun(reason, await runToHold(stores));
-    return worstOf([earlier ?? exitCodes.held, await holdAndStop(reason, stores[0]!, environment)]);
+    const store = environment ? stores[0]! : await lockOfRun(stores);
+    return worstOf([earlier ?? exitCodes.held, await holdAndStop(reason, store, environment)]);
   });
 }
 
@@ -135,20 +134,11 @@ function howFarItHolds(store: LockStore, environment: Environment | undefined): 
 }
 
 /** If no environment is named, uses that of the run that `firedrill stop` would stop. */
-async function runToHold(stores: readonly LockStore[]): Promise<Held> {
+async function lockOfRun(stores: readonly LockStore[]): Promise<LockStore> {
   const held = await heldLocks(stores);
   if (held.length === 0)
     throw new ExpectedError("nothing is running here, so specify the environment to hold with --env or --lab");
-  return announceChoice(held);
-}
-
-/** The default lock is reached as the run reaches it, so that the hold applies to everybody on its platforms. */
-async function holdRun(reason: string, { store, record }: Held): Promise<number> {
-  const locks = record.file === undefined ? [] : await earlierLocks({ file: record.file });
-  const ofRun = locks.find((lock) => lock.environment && usesDefaultLock(lock.environment) && lock.isOwnHolder(record));
-  return ofRun
-    ? ofRun.withStore((whole, environment) => holdAndStop(reason, whole, environment))
-    : holdAndStop(reason, store, undefined);
+  return (await announceChoice(held)).store;
 }
 
 /** The end of one person's maintenance must not end another's incident. */

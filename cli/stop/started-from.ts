@@ -33,10 +33,9 @@ export async function tryEnvironment(named: EnvironmentSource): Promise<{ chosen
 }
 
 export interface EarlierLock {
-  /** The one that the run began with, unless only this machine's part of the lock is known. */
-  readonly environment?: Environment;
   /** Whether this holder is the one that led to the lock. Its run may have died long ago, and another taken over. */
   isOwnHolder(record: LockRecord): boolean;
+  /** @param work gets the environment that the run began with, unless only this machine's part of the lock is known */
   withStore<T>(work: (store: LockStore, environment?: Environment) => Promise<T>): Promise<T>;
 }
 
@@ -61,7 +60,6 @@ export async function earlierLocks({ file, current, run }: Search): Promise<Earl
     if (!chosen || chosen.environment.enter || known.some((one) => isSameLock(one, chosen.environment))) continue;
     known.push(chosen.environment);
     locks.push({
-      environment: chosen.environment,
       isOwnHolder: (record) => idsOf(record).includes(basename(folder)) || (isLocal(record) && record.file === env),
       withStore: (work) => withLockOf(chosen, ([store], environment) => work(store!, environment)),
     });

@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 import { verifiedInWords } from "../../reports/words/evidence.ts";
 import { dayFileName, hitsOfRun } from "../../runner/campaigns/index.ts";
-import { ExpectedError, jsonOf, list, text } from "../../runner/core/index.ts";
+import { ExpectedError, jsonOf, list, text, writeRecord } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import type { RunStore } from "../../runner/history/index.ts";
 import { firstEntry, isRunId, journalFileName, verifyRun } from "../../runner/journal/index.ts";
@@ -87,7 +87,10 @@ export async function packRecord(record: LocalRecord): Promise<Parameters<RunSto
     if (file.endsWith(".ndjson") && file !== mainFile && !verified?.files.includes(file)) continue;
     const body = readFileSync(join(folder, file));
     // A journal was masked as it was written, and has to keep its hashes.
-    contents.set(file, /\.(?:ndjson|sig)$/.test(file) ? body : Buffer.from(mask.text(body.toString())));
+    contents.set(
+      file,
+      /\.(?:ndjson|sig)$/.test(file) ? body : writeRecord(body.toString(), mask, (safe) => Buffer.from(safe)),
+    );
   }
   if (mainFile !== journalFileName) {
     const { kind, says, exitCode } = readCampaign(dirname(folder), basename(folder))!;

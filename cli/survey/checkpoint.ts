@@ -55,7 +55,7 @@ export async function findCheckpoint(out: string, environment: Environment, scop
     if (words.length > 0) return { ...found, scope: { ...found.scope, set: scope.set } };
     if (!found.scope.set.some((text) => text.includes(masked))) return found;
     throw new ExpectedError(
-      `survey ${name} sends headers whose values are not recorded; repeat its options, with those values: ${shellWords(scopeWords(found.scope))}`,
+      `survey ${name} sends values that are not recorded; repeat its options, with those values: ${shellWords(scopeWords(found.scope))}`,
     );
   }
   throw new ExpectedError(

@@ -11,7 +11,7 @@ import {
   fingerprintOf,
   isZoneRun,
   judgeDependencies,
-  maskSurveyHeaders,
+  withoutPrivateValues,
   runGate,
   stopForEntryUrl,
   SurveyCells,
@@ -36,7 +36,7 @@ import { confirmSuite } from "../gate/run-suite.ts";
 import { ownLab } from "../platform/environment-file.ts";
 import { judgedRun, styleFor, writeFiles } from "../results/judged-run.ts";
 import { optionWords } from "../terminal/arguments.ts";
-import { mask, print, printJson, warn } from "../terminal/output.ts";
+import { print, printJson, warn } from "../terminal/output.ts";
 import { writeOutputFile } from "../terminal/output-file.ts";
 import { appendStepSummary } from "../terminal/step-summary.ts";
 import { version } from "../version.js";
@@ -171,7 +171,7 @@ function resultOf(
     why: whyOf(one),
   }));
   const dependencies = judgeDependencies(plan, (cell) => surveyed.runs.get(cell)?.judged);
-  return maskSurveyHeaders({
+  return withoutPrivateValues({
     schemaVersion: 1,
     survey: id,
     firedrillVersion: version(),
@@ -195,7 +195,7 @@ function resultOf(
 
 /** A full disk must not skip the checks that follow a run. */
 async function save<T>(folder: string, value: T, formats: { file: string; render(value: T): string }[]): Promise<void> {
-  const files = formats.map(({ file, render }) => [file, () => mask.text(render(value))] as const);
+  const files = formats.map(({ file, render }) => [file, () => render(value)] as const);
   for (const failure of (await writeFiles(folder, files)).failures) warn(`warning: ${failure}`);
 }
 
@@ -203,6 +203,6 @@ async function report(result: SurveyResult, { json, junit }: CommandOptions, not
   if (json) printJson(result);
   else process.stdout.write(`\n${surveyText(result, await styleFor(process.stdout))}`);
   (json ? warn : print)(`\n${notes.join("\n")}`);
-  if (junit !== undefined) await writeOutputFile(junit, mask.text(surveyJunit(result)), { option: "--junit" });
+  if (junit !== undefined) await writeOutputFile(junit, surveyJunit(result), { option: "--junit" });
   appendStepSummary(process.env, () => surveyMarkdown(result));
 }

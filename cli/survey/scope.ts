@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { maskHeaderList } from "../../scenarios/headers.ts";
+import { shownSurveySetting } from "../../runner/campaigns/index.ts";
 import { out as runs, usualEnvironmentFile, type OptionsOf } from "../options.ts";
 import { ownLab } from "../platform/environment-file.ts";
 import { optionWords, platformWords, shellWords } from "../terminal/arguments.ts";
@@ -24,7 +24,7 @@ export type Scope = z.output<typeof scopeSchema>;
 /** The values of `--set` as records may have them. */
 export function shownSet(set: readonly string[]): string[] {
   return set.map((text) =>
-    text.replace(/^((?:[^=]*\.)?headers=)(.*)/s, (_all, key: string, headers: string) => key + maskHeaderList(headers)),
+    text.replace(/(?<=^(?:[^=]*\.)?([^=.]+)=).*/s, (value, key: string) => shownSurveySetting(key, value)),
   );
 }
 

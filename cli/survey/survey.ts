@@ -3,7 +3,7 @@ import { pinnedWords } from "../../reports/words/survey-dependencies.ts";
 import { progressWords } from "../../reports/words/survey-progress.ts";
 import {
   cellCheck,
-  maskSurveyHeaders,
+  withoutPrivateValues,
   planSurvey,
   settledPlan,
   type RunChecks,
@@ -103,7 +103,7 @@ async function planFor(
 
 async function showPlan(plan: SurveyPlan, options: CommandOptions): Promise<number> {
   const say = options.json ? warn : print;
-  if (options.json) printJson({ schemaVersion: 1, ...maskSurveyHeaders(plan) });
+  if (options.json) printJson({ schemaVersion: 1, ...withoutPrivateValues(plan) });
   else process.stdout.write(surveyPlanText(plan, await styleFor(process.stdout)));
   if (options.save !== undefined && options.dependencies) say(pinnedWords(plan));
   if (!plan.cells.some(({ entry }) => entry))

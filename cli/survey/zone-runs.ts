@@ -2,13 +2,14 @@
 import { join } from "node:path";
 import { parse, stringify } from "yaml";
 import { planZoneRun, zoneRunId, type SurveyCells, type SurveyPlan } from "../../runner/campaigns/index.ts";
-import { ExpectedError, realClock, replaceFile } from "../../runner/core/index.ts";
+import { ExpectedError, realClock } from "../../runner/core/index.ts";
 import { withSecretsAsParameters } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { suiteOf } from "../../scenarios/suite.ts";
 import type { Platforms } from "../campaign/host.ts";
 import { drillLoader, type LoadedDrill } from "../gate/suite.ts";
+import { saveRecord } from "../terminal/output-file.ts";
 
 interface ZoneRuns {
   readonly plan: SurveyPlan;
@@ -32,8 +33,8 @@ export async function* zoneRuns(input: ZoneRuns): AsyncGenerator<LoadedDrill> {
     if (run) cells.zones.begin(zone, run.leftOut, run.drill?.owners);
     if (!run?.drill) continue;
     const path = join(folder, `zone-outage-${encodeURIComponent(zone)}.yaml`);
-    const { drill, set } = withSecretsAsParameters(parse(run.drill.text) as object);
-    replaceFile(path, stringify(drill, { aliasDuplicateObjects: false }));
+    const { drill, set } = withSecretsAsParameters(parse(run.drill.text) as object, await loadKinds());
+    saveRecord(path, stringify(drill, { aliasDuplicateObjects: false }));
     const suite = suiteOf([path]);
     const load = await drillLoader(
       { suite, file: undefined },

@@ -1,16 +1,9 @@
 /** How a run tells whoever started it why it has no verdict. Only a file survives entering a lab. */
 import { rmSync } from "node:fs";
 import { z } from "zod";
-import {
-  ErrorWithHints,
-  FailedAfterStart,
-  jsonOf,
-  messageOf,
-  readOwn,
-  Refused,
-  replaceFile,
-} from "../../runner/core/index.ts";
+import { ErrorWithHints, FailedAfterStart, jsonOf, messageOf, readOwn, Refused } from "../../runner/core/index.ts";
 import { mask, warn } from "./output.ts";
+import { saveRecord } from "./output-file.ts";
 
 const errorFileSchema = z.object({
   message: z.string(),
@@ -29,7 +22,7 @@ export function writeErrorFile(path: string, error: unknown): void {
     ...(error instanceof FailedAfterStart && { failedAfterStart: true }),
   };
   try {
-    replaceFile(path, `${JSON.stringify(failure)}\n`);
+    saveRecord(path, `${JSON.stringify(failure)}\n`);
   } catch (unwritten) {
     warn(`${path} can't be written: ${messageOf(unwritten)}`);
   }

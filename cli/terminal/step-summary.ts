@@ -1,5 +1,5 @@
 import { appendFileSync } from "node:fs";
-import { messageOf } from "../../runner/core/index.ts";
+import { messageOf, writeRecord } from "../../runner/core/index.ts";
 import { mask, warn } from "./output.ts";
 
 /** Adds Markdown to the step's summary on GitHub Actions, with secrets masked. A failure is only a warning. */
@@ -7,7 +7,7 @@ export function appendStepSummary(variables: NodeJS.ProcessEnv, render: () => st
   const summary = variables["GITHUB_STEP_SUMMARY"];
   if (!summary) return;
   try {
-    appendFileSync(summary, mask.text(render()));
+    writeRecord(render(), mask, (safe) => appendFileSync(summary, safe));
   } catch (error) {
     warn(`the step's summary could not be written: ${messageOf(error)}`);
   }

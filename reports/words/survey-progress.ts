@@ -6,6 +6,7 @@ import { planSummary, skipWords, surveyTitle, planWarnings } from "./survey.ts";
 import { isSelected } from "../data/survey-cells.ts";
 import { zoneNotes } from "./survey-zones.ts";
 import { visible } from "../escaping/untrusted.ts";
+import { quoted } from "../../scenarios/shell.ts";
 
 export const progressWords = {
   inLab: (file: string) =>
@@ -36,22 +37,34 @@ export const progressWords = {
 const writtenBy = "Written by: ";
 const leftOut = ({ cells }: SurveyPlan) => cells.filter((cell) => cell.skipped && isSelected(cell));
 
+/** The names of those that a saved suite reads, each with its masked value. */
+type Variables = ReadonlyMap<string, string>;
+
+function variableLines(variables: Variables): string[] {
+  if (variables.size === 0) return [];
+  return [
+    "The suite holds no private values. Before you run it, set these variables, with the real values in place of ***:",
+    ...[...variables].map(([name, shown]) => `  ${name}=${quoted(shown)}`),
+  ];
+}
+
 export const savedWords = {
   writtenBy: `${writtenBy}firedrill survey`,
-  header: (plan: SurveyPlan, command: string, gate: string): string[] =>
+  header: (plan: SurveyPlan, command: string, gate: string, variables: Variables): string[] =>
     [
       `${writtenBy}${command}`,
       `To run it:  ${gate}`,
+      ...variableLines(variables),
       "It doesn't cover services that are added later, so save it again then. That overwrites your edits.",
       ...planWarnings(plan),
       ...zoneNotes(plan),
       ...(leftOut(plan).length > 0 ? ["The gate passes without these cells, which are left out:"] : []),
       ...leftOut(plan).map(({ id, skipped }) => `  ${id}: ${skipWords(skipped!).reason}`),
     ].map(visible),
-  saved(path: string, plan: SurveyPlan, gate: string): string {
+  saved(path: string, plan: SurveyPlan, gate: string, variables: Variables): string {
     const drills = count(plan.cells.filter(({ entry }) => entry).length, "drill");
     const missing = leftOut(plan).length;
-    return `Wrote ${drills} to ${path}.${missing > 0 ? ` It leaves out ${count(missing, "cell")}, which its header lists.` : ""}\n${progressWords.toRun(gate)}`;
+    return `Wrote ${drills} to ${path}.${missing > 0 ? ` It leaves out ${count(missing, "cell")}, which its header lists.` : ""}\n${[...variableLines(variables), progressWords.toRun(gate)].join("\n")}`;
   },
 };
 

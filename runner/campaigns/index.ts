@@ -41,7 +41,7 @@ export {
   type MomentFacts,
 } from "./gameday/judge-day.ts";
 export { afterDrill, isAnythingLeft, pauseLeftMs, progressOf } from "./gameday/progress.ts";
-export { maskSurveyHeaders } from "./survey/headers.ts";
+export { shownSurveySetting, withoutPrivateValues } from "./survey/private-values.ts";
 export { compareWith, entryOf, objectionsTo, requireEnoughRuns, type Objections } from "./gate/compare.ts";
 export { requireDrillApprovals, withCampaign, type Campaign } from "./engine/campaign.ts";
 export type * from "./engine/contract.ts";

@@ -15,3 +15,15 @@ export function inKeyOrder(value: unknown): unknown {
 export function hashOf(value: unknown): string {
   return process.getBuiltinModule("node:crypto").hash("sha256", JSON.stringify(inKeyOrder(value)));
 }
+
+const slowHashes = new Map<string, string>();
+
+/**
+ * The same for data with private values. Whoever has a plain hash can try billions of passwords a second against it;
+ * with scrypt, each try takes 16 MiB and tens of milliseconds.
+ */
+export function slowHashOf(value: unknown): string {
+  return slowHashes.getOrInsertComputed(hashOf(value), (plain) =>
+    process.getBuiltinModule("node:crypto").scryptSync(plain, "firedrill", 32).toString("hex"),
+  );
+}

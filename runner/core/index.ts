@@ -151,6 +151,7 @@ export {
 export { machineOfNode, nodeOfMachine, runsNode, type NodeIdentity } from "./node-machines.ts";
 export {
   createMask,
+  hideQuery,
   hidden,
   masked,
   maskForEchoes,
@@ -282,7 +283,8 @@ export {
   type ManagedResource,
   type ManagedService,
 } from "./managed.ts";
-export { hashOf, inKeyOrder } from "./hash.ts";
+export { hashOf, inKeyOrder, slowHashOf } from "./hash.ts";
+export { showOnTerminal, writeRecord } from "./writer.ts";
 
 // Loaded on first use: few runs are signed.
 export const signWithSsh: typeof ssh.signWithSsh = async (...args) =>

@@ -1,4 +1,5 @@
 import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
+import { shownUrl } from "../../scenarios/private-values.ts";
 import { ExpectedError } from "./errors.ts";
 
 export const masked = "***";
@@ -117,6 +118,19 @@ export function createMask(): Mask {
 }
 
 /**
+ * Masks the query of a URL or a path wherever a message repeats it. Together with its path, even `?key=1` is
+ * unmistakable. Any other text is ignored.
+ */
+export function hideQuery(url: string, mask: Pick<Mask, "add">): void {
+  if (!/^(?:https?:\/\/|\/)[^?#]*[?#]/i.test(url)) return;
+  for (const form of [url, URL.parse(url, "http://host")?.href ?? url]) {
+    const given = form.replace(/^https?:\/\/[^/?#]*(?=\/)/i, "");
+    const shownAs = shownUrl(given);
+    if (shownAs !== given && whyNotMaskable(given) === undefined) mask.add(given, { of: "a query", shownAs });
+  }
+}
+
+/**
  * A mask for another program's output, which may echo its input: it hides the values of arguments and variables whose
  * names suggest a secret. That is a guess, so it is not applied to any other text.
  */
@@ -142,7 +156,7 @@ export function maskForProgram(args: readonly string[], variables: Readonly<Reco
 export function maskForEchoes(sent: readonly string[], mask: Pick<Mask, "text">): Pick<Mask, "text"> {
   const own = createMask();
   for (const value of sent.flatMap((one) => [one, one.replace(/^\w+ +/, "")]))
-    if (whyNotMaskable(value) === undefined) own.add(value, { of: "a header" });
+    if (whyNotMaskable(value) === undefined) own.add(value, { of: "a setting" });
   return { text: (text) => own.text(mask.text(text)) };
 }
 

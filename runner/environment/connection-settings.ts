@@ -36,7 +36,7 @@ export const etcdSchema = z
       .string()
       .min(1)
       .default("firedrill/")
-      .describe("All keys that drills write begin with this; the default lock is under `firedrill.dev/locks/`")
+      .describe("All keys that drills write begin with this")
       .register(keys, { is: "plain" }),
     restartedBy: optionalText
       .describe("What restarts a member whose process was killed, if the plan cannot find out")

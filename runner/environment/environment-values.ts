@@ -4,12 +4,13 @@ import { delimiter, dirname, join, resolve } from "node:path";
 import { unescape } from "node:querystring";
 import { isSecretHeader, keysIn } from "../../scenarios/headers.ts";
 import { isSecretName } from "../../scenarios/passwords.ts";
+import { shownCommand, shownText, shownUrl } from "../../scenarios/private-values.ts";
 import { FileRefused, readText } from "../../scenarios/read-file.ts";
 import { isMapping, pathText, type Path, type Report } from "../../scenarios/yaml-tree.ts";
-import { masked, whyNotMaskable, type Mask } from "../core/index.ts";
+import { hideQuery, masked, whyNotMaskable, type Mask } from "../core/index.ts";
 import { environmentKeys, keyAt, shownAs } from "./declared.ts";
 import { inCluster, type Environment } from "./environment.ts";
-import { leavesOf, type Declaration } from "./keys.ts";
+import { leavesOf, takesAnyText, type Declaration } from "./keys.ts";
 
 export interface ValueSources {
   /** The environment's variables, which only the command line reads. */
@@ -153,6 +154,7 @@ export async function resolveValues(
 
   const hide = (value: string, path: Path, from: string | undefined): void => {
     hideKeysOfHeader(value, path, mask, from);
+    if (from === undefined && !isSecret(path) && !isLink(path)) hideQuery(value, mask);
     if (from === undefined && !isSecret(path)) return;
     const why = value.trim() === "" ? undefined : whyNotMaskable(value);
     if (why !== undefined) report(path, "value", `${pathText(path)} ${why}`);
@@ -216,12 +218,30 @@ function hideKeysOfHeader(value: string, path: Path, mask: Mask, from?: string):
   for (const key of keysIn(value)) if (whyNotMaskable(key) === undefined) mask.add(key, { of: pathText(path) });
 }
 
-/** The environment with its secrets replaced, whether or not they can be recognized by value. */
+/** `reportUrl` is there to be sent, with whatever its query has. */
+const isLink = (path: Path): boolean => pathText(path) === "reportUrl";
+
+/** The environment as journals have it: without its secrets, and without other values that aren't known to be harmless. */
 export function maskSecrets(environment: Environment): Environment {
   return eachValue(environment, (value, path) => {
-    if (typeof value !== "string") return value;
-    return isSecretHeaderAt(path, value) ? masked : shownAs(value, keyAt(path).declared);
+    if (typeof value !== "string" || isLink(path)) return value;
+    if (isSecretHeaderAt(path, value)) return masked;
+    const key = keyAt(path);
+    const { declared } = key;
+    if (declared.is === "command" && typeof path.at(-1) === "number") {
+      const words = path.slice(0, -1).reduce((one: any, step) => one[step], environment) as string[];
+      return shownCommand(words)[Number(path.at(-1))];
+    }
+    const isFreeText = declared.is === "plain" && !declared.orSecret && !declared.identifies && takesAnyText(key);
+    return isFreeText ? shownText(keyNames(path), value) : shownUrl(shownAs(value, declared));
   }) as Environment;
+}
+
+/** A path with `*` for each name that the user chose for a section, which must not pass for a key. */
+function keyNames(path: Path): Path {
+  return path.map((step, index) =>
+    index < path.length - 1 && keyAt(path.slice(0, index)).children.has("*") ? "*" : step,
+  );
 }
 
 /** Masks the secrets of an environment that wasn't read from its file, from now on. */

@@ -1,4 +1,5 @@
 /** The environment file: which platform this is, how it is reached, and what drills may do there. */
+export { keys } from "./keys.ts";
 export {
   commandDigest,
   commandFor,
@@ -27,15 +28,17 @@ export {
 export {
   hasCredentials,
   hideDrillSecrets,
-  hideSecretParameters,
-  isSecretKey,
-  maskDrillSecrets,
+  hidePrivateParameters,
+  isCredential,
+  privateParameters,
+  privateValuesOf,
+  recordedDrill,
   maskedAsBefore,
+  mayHavePrivateValues,
   requireReadableNames,
   requireRealSecrets,
-  secretParameters,
-  secretsOfProbe,
-  wasReadable,
+  shownSetting,
+  withoutCredentials,
   withSecretsAsParameters,
 } from "./drill-secrets.ts";
 export {

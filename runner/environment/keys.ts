@@ -120,3 +120,10 @@ export function leavesOf(key: Key, path: readonly string[] = []): [name: string,
   if (key.children.size === 0) return [[path.join("."), key.declared]];
   return [...key.children].flatMap(([name, child]) => leavesOf(child, [...path, name]));
 }
+
+/** A text that has to have some form, as a time or an id does, is no place for a secret. */
+export function takesAnyText({ schema }: Key): boolean {
+  // Not about a run: a sample.
+  const sample = "Any text, of any form.";
+  return z.safeParse(schema, sample).success || z.safeParse(schema, [sample]).success;
+}

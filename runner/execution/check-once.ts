@@ -32,8 +32,8 @@ export async function checkAfterRecovery(input: CheckOnceInput, signal: AbortSig
     const from = journal.runTime(clock.now());
     const result = await kinds.probes[spec.kind]
       ?.checkOnce?.(spec, { name, world, clock, run, ...traces(journal, name, spec.kind) }, signal)
-      .catch((error: unknown): CheckResult => ({ value: "unknown", why: messageOf(error), output: [] }));
-    if (result) journal.append("probe.output", { probe: name, from, ...result });
+      .catch((error: unknown): CheckResult => ({ value: "unknown", why: messageOf(error) }));
+    if (result) journal.append("probe.output", { probe: name, from, ...result, output: [] });
     signal.throwIfAborted();
   }
 }

@@ -316,7 +316,6 @@ export class Injection {
         await journal.commit();
       },
       note: this.#note,
-      output: (text) => noteFact(this.#input, { code: "output", text }),
       reportMoment: (isReached, says) =>
         noteFact(this.#input, { code: "moment", fault: this.spec.id, isReached, says }),
       spareTargets: (ids, why) => this.strikes.spare(ids, why),

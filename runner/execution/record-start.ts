@@ -1,5 +1,5 @@
 import type { Revision } from "../core/index.ts";
-import { maskDrillSecrets, maskSecrets } from "../environment/index.ts";
+import { maskSecrets, recordedDrill } from "../environment/index.ts";
 import { journalVersion, judgingRules, type Approval, type DrillOrigin, type RunBy } from "../journal/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Prepared } from "../planning/index.ts";
@@ -62,7 +62,7 @@ export function recordStart({
     ...versions,
     command,
     seed,
-    scenario: maskDrillSecrets(scenario),
+    scenario: recordedDrill(scenario, kinds),
     kinds: traitsToRecord(scenario, world.environment, kinds),
     source,
     environment: maskSecrets(world.environment),

@@ -13,6 +13,7 @@ import {
   singleLine,
   Teardown,
   withDeadline,
+  writeRecord,
   type Counterpart,
   type Expectation,
   type Mask,
@@ -256,7 +257,7 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     toUndo.filter(({ repeat }) => !repeat).map((one) => untaggedOf(one, input, world)),
   );
   const untagged = described.filter((one) => one !== undefined);
-  if (mayLeave) await lock.mayBreak(untagged);
+  if (mayLeave) await writeRecord(untagged, host.mask, (safe) => lock.mayBreak(safe));
   // With nothing to restore, a local watchdog still releases the lock and deletes what probes have written.
   const watchdog = mayLeave || !environment.watchdog?.job ? input.watchdog : undefined;
   const nodesHit = watchdog && environment.watchdog ? await nodesHitBy(prepared, world, remark) : [];
@@ -315,7 +316,13 @@ async function runLocked(input: DrillInput, locked: Locked): Promise<JudgedRun> 
     async announceRepeat(fault, signal) {
       const own = await untaggedOf(fault, input, world);
       if (own)
-        await withDeadline(realClock, announceWithinMs, "the lock", () => lock.mayBreak([...untagged, own]), signal);
+        await withDeadline(
+          realClock,
+          announceWithinMs,
+          "the lock",
+          () => writeRecord([...untagged, own], host.mask, (safe) => lock.mayBreak(safe)),
+          signal,
+        );
     },
     interrupt: AbortSignal.any([input.interrupt, lock.ended, ...(mayLeave ? [lost] : [])]),
   }).catch((error: unknown) => {

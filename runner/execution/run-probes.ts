@@ -346,13 +346,8 @@ export function traces(
   journal: Journal,
   probe: string,
   kind: string,
-): Pick<
-  ProbeContext,
-  "openFile" | "recordOutput" | "recordScaling" | "registerCleanup" | "recorded" | "events" | "writes"
-> {
+): Pick<ProbeContext, "openFile" | "recordScaling" | "registerCleanup" | "recorded" | "events" | "writes"> {
   return {
-    recordOutput: (startMs, result) =>
-      journal.append("probe.output", { probe, from: journal.runTime(startMs), ...result }),
     recordScaling: (scaled, reading, { notYetMs, seenMs }) =>
       journal.append("scaling", {
         probe,

@@ -3,7 +3,7 @@ import { loadJsonDocument } from "../../scenarios/document.ts";
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { advice, hashOf, inKeyOrder } from "../core/index.ts";
-import { maskDrillSecrets, maskedAsBefore } from "../environment/index.ts";
+import { withoutCredentials, maskedAsBefore } from "../environment/index.ts";
 import { ownLengths, type JudgedRun } from "../judging/index.ts";
 import { median, type Sample } from "./statistics.ts";
 
@@ -137,15 +137,17 @@ export function rounded(value: number, stepMs: number): number {
 /**
  * A fingerprint of how a drill measures, in twelve hex digits: its faults, probes, intervals and the subject of each
  * SLO, but no limits or descriptions. Runs with the same one can be compared. Optional probes don't count, as they come
- * and go with the environment. Nor do secrets, so a drill has the same one as its record, and a new key changes nothing.
+ * and go with the environment. Nor do credentials, so a new key changes nothing.
+ *
+ * @param drill as it is recorded, with a digest in place of its other private values
  */
 export function measureOf(drill: Scenario): string {
-  return measureAsGiven(maskDrillSecrets(drill));
+  return measureAsGiven(withoutCredentials(drill));
 }
 
 /** What the baselines of earlier versions have for this drill, as they masked fewer of its values, or none. */
 export function formerMeasuresOf(drill: Scenario): string[] {
-  return [drill, maskedAsBefore(drill)].map(measureAsGiven);
+  return [drill, maskedAsBefore(drill), withoutCredentials(drill)].map(measureAsGiven);
 }
 
 function measureAsGiven(drill: Scenario): string {

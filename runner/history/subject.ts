@@ -3,7 +3,7 @@ import { trackedDrill } from "../../scenarios/former-names.ts";
 import type { FaultSpec } from "../../scenarios/schema.ts";
 import { isMapping, pathKeys } from "../../scenarios/yaml-tree.ts";
 import { idInDrill, inKeyOrder, serviceKey, servicesHit, type Revision, type ServiceRef } from "../core/index.ts";
-import { maskDrillSecrets } from "../environment/index.ts";
+import { withoutCredentials } from "../environment/index.ts";
 import type { JudgedRun } from "../judging/index.ts";
 import { fingerprintOf } from "./baseline.ts";
 
@@ -20,7 +20,7 @@ export interface Subject {
 export function subjectOf({ scenario, plan, responses }: JudgedRun): Subject {
   // Secrets are masked, so drills that differ only in a header's value are compared as if they were one drill.
   // The journals of earlier versions have header values that today's don't.
-  const parameters = Object.entries(maskDrillSecrets(scenario).parameters)
+  const parameters = Object.entries(withoutCredentials(scenario).parameters)
     .filter(([, { value, usedAt }]) => value !== "" && usedAt.some((place) => acting.has(pathKeys(place)[0]!)))
     .map(([name, { value, formerly = name }]) => [formerly, String(value)] as const);
   const services = plan?.faults.flatMap(({ targets }) =>
@@ -39,7 +39,7 @@ export function subjectKey(run: { drill: string; environment: string; subject: S
 
 /** A fingerprint of faults, probes and SLOs. A zone counts the same whether it was drawn or named. */
 export function askedOf({ scenario, plan, measured }: JudgedRun): string {
-  const { faults, probes, load, slos } = trackedDrill(maskDrillSecrets(scenario));
+  const { faults, probes, load, slos } = trackedDrill(withoutCredentials(scenario));
   const asked = [faults, probes, load, slos, ...(measured?.of === "command" ? [measured.says] : [])];
   const text = JSON.stringify(asked, (key, value: unknown) =>
     (key === "zone" || key === "notZone") && isMapping(value) ? (plan?.zones[String(value["any"])] ?? value) : value,

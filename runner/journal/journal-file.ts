@@ -9,6 +9,7 @@ import {
   privateFile,
   privateFolder,
   rounded,
+  writeRecord,
   type Clock,
   type Mask,
 } from "../core/index.ts";
@@ -118,6 +119,12 @@ export async function openJournal({
     unwritten.push(...batch);
   };
 
+  const enqueue = (entry: Entry): Entry => {
+    queued.push(entry);
+    writing = writing.then(drain);
+    return entry;
+  };
+
   const runTime = (clockMs: number): number => rounded(clockMs - origin, 3);
   return {
     folder,
@@ -125,8 +132,8 @@ export async function openJournal({
     failed: failure.signal,
     unwritten,
     append(type, body) {
-      const at = new Date(clock.wall()).toISOString();
-      const entry = { seq: seq++, at, t: runTime(clock.now()), type, ...mask.data(body) } as unknown as Entry;
+      const head = { seq: seq++, at: new Date(clock.wall()).toISOString(), t: runTime(clock.now()), type };
+      const entry = writeRecord(body, mask, (safe) => enqueue({ ...head, ...safe } as unknown as Entry));
       const holder =
         entry.type === "fault.intent" || entry.type === "fault.amended"
           ? `fault ${entry.fault}`
@@ -135,8 +142,6 @@ export async function openJournal({
             : undefined;
       if (holder !== undefined && "undo" in entry && entry.undo !== (body as EntryBodies["fault.intent"]).undo)
         failure.abort(new JournalFailed(path, cannotBeUndone(holder)));
-      queued.push(entry);
-      writing = writing.then(drain);
       for (const listener of listeners) listener(entry);
     },
     listen(listener) {

@@ -251,8 +251,6 @@ export interface InjectContext extends FaultContext {
    * @param says what was measured, as a clause
    */
   reportMoment?(isReached: boolean, says: string): void;
-  /** Records a line of output of the command that is being measured. */
-  output?(line: string): void;
   readonly kind: string;
   /**
    * Makes the call that breaks these targets. They count as hit, and are timed, from this call; if it throws, it did

@@ -111,10 +111,8 @@ export interface Transition {
   readonly sureMs?: number;
 }
 
-/** An answer, with the last lines that its check printed. */
-export interface CheckResult extends Pick<Answer, "value" | "why"> {
-  readonly output: readonly string[];
-}
+/** The answer of a check that runs once. */
+export type CheckResult = Pick<Answer, "value" | "why">;
 
 export interface ProbeContext {
   /** In an observer: the address of its node or machine. */
@@ -159,8 +157,6 @@ export interface ProbeContext {
   note(text: string): void;
   /** Ends the run without a verdict of held, and undoes its faults. Only a run has it. */
   readonly failRun?: ((error: Error) => void) | undefined;
-  /** Keeps the output of a check, which began at this clock time, for the report. Absent if there is no report. */
-  recordOutput?(startMs: number, result: CheckResult): void;
   /** Lists ways into a Service, or into `etcd`, that the probe can't take, in the verdict. Absent if there is no report. */
   recordUntested?(ways: { readonly service: string; readonly names: readonly string[]; readonly why: string }): void;
   /** Records the first state of an autoscaler, or a change. Absent if there is no report. */

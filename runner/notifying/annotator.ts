@@ -1,4 +1,4 @@
-import type { Clock, Mask } from "../core/index.ts";
+import { writeRecord, type Clock, type Mask } from "../core/index.ts";
 import type { GrafanaSettings } from "../environment/index.ts";
 import type { Entry, EntryBodies } from "../journal/index.ts";
 import { deliver, withinGrace, type Call } from "./delivery.ts";
@@ -45,8 +45,9 @@ export function createAnnotator({ grafanas, clock, mask, words, call, hasCrashed
       for (const region of regions.all()) {
         const version = JSON.stringify(region);
         if (!started || saved.has(version)) continue;
-        const annotation = annotationOf(mask.data(region), mask.data(started), words);
-        const save = (signal: AbortSignal) => saveAnnotation(annotation, grafana, call, signal);
+        const annotation = annotationOf(region, started, words);
+        const save = (signal: AbortSignal) =>
+          writeRecord(annotation, mask, (safe) => saveAnnotation(safe, grafana, call, signal));
         const outcome = await deliver(to, save, clock, givingUp.signal);
         if (outcome !== "delivered") return outcome;
         saved.add(version);

@@ -1,6 +1,6 @@
 import type { IncomingMessage } from "node:http";
 import https from "node:https";
-import { messageOf, withDeadline, type Clock } from "../core/index.ts";
+import { messageOf, withDeadline, writeRecord, type Mask, type Clock } from "../core/index.ts";
 import type { NotifySettings, Occasion } from "../environment/index.ts";
 import { agentFor, type Variables } from "../platform/index.ts";
 import type { Message, Notice } from "./notice.ts";
@@ -56,11 +56,13 @@ function withToken(url: string, token: string | undefined): string {
 export function send(
   receiver: Receiver,
   notice: Notice,
-  { clock, post }: { readonly clock: Clock; readonly post: Post },
+  { clock, post, mask }: { readonly clock: Clock; readonly post: Post; readonly mask: Mask },
   givingUp: AbortSignal = new AbortController().signal,
 ): Promise<string> {
   const { name, url, key } = receiver;
-  return deliver(name, (signal) => post(url, receiver.message(notice), signal, key), clock, givingUp);
+  const request = (signal: AbortSignal) =>
+    writeRecord(notice, mask, (safe) => post(url, receiver.message(safe), signal, key));
+  return deliver(name, request, clock, givingUp);
 }
 
 /**

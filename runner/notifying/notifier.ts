@@ -45,17 +45,16 @@ export function createNotifier({ settings, clock, mask, record, post, words }: N
   let failedAtEnd = false;
 
   const deliver = async (receiver: Receiver, notice: Notice): Promise<void> => {
-    const outcome = await send(receiver, notice, { clock, post }, givingUp.signal);
+    const outcome = await send(receiver, notice, { clock, post, mask }, givingUp.signal);
     if (outcome !== "delivered") failedAtEnd = true;
     record({ to: receiver.name, about: notice.about, outcome });
   };
   const tell = (notice: Notice): void => {
-    const masked = mask.data(notice);
     for (const receiver of receivers) {
       if (!receiver.on.includes(notice.about)) continue;
       queues.set(
         receiver.name,
-        queues.get(receiver.name)!.then(() => deliver(receiver, masked)),
+        queues.get(receiver.name)!.then(() => deliver(receiver, notice)),
       );
     }
   };
@@ -129,7 +128,7 @@ export async function remind(due: readonly Due[], { clock, mask, post, record }:
       record({
         to: receiver.name,
         about: notice.about,
-        outcome: await send(receiver, mask.data(notice), { clock, post }),
+        outcome: await send(receiver, notice, { clock, post, mask }),
       }),
     ),
   );

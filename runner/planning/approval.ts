@@ -1,14 +1,12 @@
 import { trackedDrill } from "../../scenarios/former-names.ts";
 import { approvalsGivenBy } from "../../scenarios/given-by.ts";
-import { actsOf, writtenIn, type Scenario } from "../../scenarios/schema.ts";
-import { pathText } from "../../scenarios/yaml-tree.ts";
-import { advice, hashOf, masked, workOfCommand, type Plan, type PlannedFault } from "../core/index.ts";
+import { writtenIn, type Scenario } from "../../scenarios/schema.ts";
+import { advice, hashOf, workOfCommand, slowHashOf, type Plan, type PlannedFault } from "../core/index.ts";
 import {
   approvalRule,
-  eachValue,
+  mayHavePrivateValues,
   platformIdentity,
   sharedSettings,
-  wasReadable,
   type Environment,
 } from "../environment/index.ts";
 import type { Approval } from "../journal/index.ts";
@@ -136,24 +134,14 @@ export interface Fingerprinted {
  * @returns `<seed>-<SHA-256>`
  */
 export function fingerprint({ scenario, environment, identity, plan, seed }: Fingerprinted): string {
-  const hashed = (fault: PlannedFault): unknown => withReadableHeaders(essence(fault), fault.id, scenario);
   // Further sources only share the requests of the observer that was approved.
   const observers = plan.observers?.filter((group) => !("areExtraSources" in group)) ?? [];
-  return `${seed}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(hashed), ...(plan.responses ? [plan.responses.map(hashed)] : []), ...observers])}`;
+  return `${seed}-${hashFor(scenario, environment)([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment), environment.watchdog ?? null, identity, plan.zones, plan.faults.map(essence), ...(plan.responses ? [plan.responses.map(essence)] : []), ...observers])}`;
 }
 
-/**
- * A plugin's plan has references in place of its secret settings. Stored approvals are hashes of plans that had the
- * values of most headers instead.
- */
-function withReadableHeaders(planned: unknown, id: string, scenario: Scenario): unknown {
-  if (!JSON.stringify(planned).includes(`${masked}(settings.`)) return planned;
-  const values = new Map<unknown, unknown>();
-  eachValue(
-    actsOf(scenario).find((spec) => spec.id === id),
-    (value, path) => wasReadable(pathText(path)) && values.set(`${masked}(settings.${pathText(path)})`, value),
-  );
-  return eachValue(planned, (value) => values.get(value) ?? value);
+/** Journals and approvals have the hash, and all that went into it except the private values. */
+function hashFor(scenario: Scenario, environment: Environment): (value: unknown) => string {
+  return mayHavePrivateValues(scenario, environment) ? slowHashOf : hashOf;
 }
 
 /**
@@ -162,7 +150,7 @@ function withReadableHeaders(planned: unknown, id: string, scenario: Scenario): 
  * @returns `<name>-<SHA-256>`
  */
 export function drillFingerprint(scenario: Scenario, environment: Environment): string {
-  return `${scenario.name}-${hashOf([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment)])}`;
+  return `${scenario.name}-${hashFor(scenario, environment)([whatItDoes(scenario), platformIdentity(environment), whatItSays(environment)])}`;
 }
 
 function whatItDoes(scenario: Scenario): unknown {

@@ -75,7 +75,6 @@ type Ask = (candidate: Candidate, signal: AbortSignal) => Promise<Reply>;
 /** A rejected login, a crash or a gateway's error. Standbys use other errors for no: Patroni 503, Vault 429. */
 const statusesWithoutAnswer = [401, 403, 407, 408, 500, 502, 504];
 const maxReplyLength = 200;
-const maxQuotedLength = 80;
 
 export function connectRoles(environment: Environment, links: Links): RolesClient {
   const { clock, mask } = links;
@@ -183,8 +182,8 @@ async function byCommand(lookup: RoleLookup, { commands = {} }: Environment, lin
 printf '\\nlookup %s %s\\n' "$code" "$(printf %s "$out" | tr '\\r\\n' '  ')"`;
       const { output } = await machines.run(candidate, script, { signal });
       const [line, code, stdout] = /^lookup (\d+) ?(.*)$/m.exec(output) ?? [];
-      if (line === undefined) return { holds: undefined, says: output || "no output" };
-      return commandReply(lookup, Number(code), stdout, code === "0" ? stdout! : output.replace(line, ""));
+      if (line === undefined) return { holds: undefined, says: "the shell ended before the command did" };
+      return commandReply(lookup, Number(code), stdout);
     };
   }
   const client = await links.commands();
@@ -193,27 +192,19 @@ printf '\\nlookup %s %s\\n' "$code" "$(printf %s "$out" | tr '\\r\\n' '  ')"`;
     throw new ExpectedError(`${problem} (commands.${lookup.command!} in the environment file)`);
   return async (candidate, signal) => {
     const invocation = { words: wordsFor(candidate), folder, timeoutMs, secrets };
-    const { exit, stdout, output } = await client.capture(invocation, signal);
-    if (typeof exit === "number") return commandReply(lookup, exit, stdout, output.join(" "));
+    const { exit, stdout } = await client.capture(invocation, signal);
+    if (typeof exit === "number") return commandReply(lookup, exit, stdout);
     return { holds: undefined, says: exit === "timeout" ? timedOut(timeoutMs) : `killed by ${exit}` };
   };
 }
 
-function commandReply(
-  { output, matches }: RoleLookup,
-  code: number,
-  stdout: string | undefined,
-  printed: string,
-): Reply {
-  const says = `exit code ${code}${printed.trim() && `: ${printed.trim()}`}`;
+function commandReply({ output, matches }: RoleLookup, code: number, stdout: string | undefined): Reply {
+  const says = `exit code ${code}`;
   if ((output ?? matches) === undefined) return { holds: code > 1 ? undefined : code === 0, says };
   // A pipeline whose first program fails prints nothing, and still exits with 0.
   if (code !== 0 || !stdout?.trim()) return { holds: undefined, says: code === 0 ? `no output, ${says}` : says };
   const inOneLine = (text: string): string => text.trim().replaceAll(/\s+/g, " ");
   const text = inOneLine(stdout);
-  if (matches === undefined) return { holds: text === inOneLine(output!), says: `output ${printed.trim()}` };
-  const holds = new RegExp(matches).test(text);
-  // Cutting it short here could keep a secret from being masked.
-  const shown = text.length > maxQuotedLength ? "its output" : `output ${text}`;
-  return { holds, says: `${shown} ${holds ? "matches" : "doesn't match"} /${matches}/` };
+  const holds = matches === undefined ? text === inOneLine(output!) : new RegExp(matches).test(text);
+  return { holds, says: `its output is ${holds ? "" : "not "}as expected` };
 }

@@ -92,7 +92,7 @@ const slowEndToEnd = inFolder(
   "e2e",
   `lock-servers report-html history-page unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
   shared-machine recover-guards lost-runner record schedule-processes events lock-released least-rights during-signals
-  command-children header-secrets advised-options edited-configuration etcd-identity etcd-moments`,
+  command-children header-secrets planted-secret advised-options edited-configuration etcd-identity etcd-moments`,
 );
 const matrix = inFolder("simulation", "matrix");
 const slowSimulations = inFolder("simulation", "groups fault-duration brokers imported");

@@ -5,7 +5,12 @@ import { shellWords } from "../../cli/terminal/arguments.ts";
 import { mask as ownMask } from "../../cli/terminal/output.ts";
 import { parseRange } from "../../runner/campaigns/margin/range.ts";
 import { createMask } from "../../runner/core/index.ts";
-import { hideDrillSecrets, maskDrillSecrets, requireReadableNames } from "../../runner/environment/index.ts";
+import {
+  hideDrillSecrets,
+  recordedDrill,
+  requireReadableNames,
+  withoutCredentials,
+} from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { sampleEnvironment } from "../runner/sample-platform.ts";
 import { put, tempFolder } from "../scratch.ts";
@@ -21,19 +26,21 @@ slos: [{ name: back, probe: pay, longestOutage: 8s }]
 recovery: { timeout: 20s, stableFor: 1s }
 `;
 
+const kinds = await loadKinds();
+
 describe("a secret header that is given as a parameter", () => {
   const file = (): string => put(tempFolder(), "pay.yaml", text);
   async function given(value: string) {
     const { scenario } = await chooseListedDrill(file(), await loadKinds(), { set: [`who=${value}`] });
     const mask = createMask();
-    hideDrillSecrets(scenario, mask);
+    hideDrillSecrets(scenario, kinds, mask);
     return { scenario, mask };
   }
 
   for (const value of ["Bearer made-up-4711", "it's-made-up-4711", "q7", "4711.50"]) {
     it(`is neither in the recorded drill nor in the command to repeat it: ${value}`, async () => {
       const { scenario, mask } = await given(value);
-      assert.ok(!JSON.stringify(maskDrillSecrets(scenario)).includes(value));
+      assert.ok(!JSON.stringify(recordedDrill(scenario, kinds)).includes(value));
       assert.equal(mask.text(shellWords(["--set", `who=${value}`, "--env", "a"])), "--set 'who=***' --env a");
     });
   }
@@ -76,7 +83,7 @@ describe("a secret header that is given as a parameter", () => {
     const { scenario } = await given("made-up-4714");
     const own = { kind: "mine", apiKey: "made-up-4714", secretName: "payments-db", useToken: true };
     const who = { ...scenario.parameters["who"]!, usedAt: ["probes.own.apiKey"] };
-    const { probes, parameters } = maskDrillSecrets({ ...scenario, probes: { own }, parameters: { who } });
+    const { probes, parameters } = recordedDrill({ ...scenario, probes: { own }, parameters: { who } }, kinds);
     assert.deepEqual(probes["own"], { ...own, apiKey: "***" });
     assert.equal(parameters["who"]!.value, "***");
   });
@@ -90,10 +97,10 @@ describe("a secret header that is given as a parameter", () => {
     });
     const who = { ...scenario.parameters["who"]!, usedAt: ["faults[0].login.password"] };
     const drill = { ...scenario, probes: probesWith("made-up-4716"), parameters: { who } };
-    const { probes, parameters } = maskDrillSecrets(drill);
+    const { probes, parameters } = withoutCredentials(drill);
     assert.deepEqual(probes, probesWith("***"));
     assert.equal(parameters["who"]!.value, "***");
-    hideDrillSecrets(drill, mask);
+    hideDrillSecrets(drill, kinds, mask);
     assert.equal(mask.text("payments-db-1 refused made-up-4716"), "payments-db-1 refused ***");
   });
 

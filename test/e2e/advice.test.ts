@@ -80,7 +80,7 @@ describe("printed advice, pasted into a shell as it stands", function () {
   });
 
   it("approves a refused plan, and plans again what has changed", async () => {
-    const laptop = await machine({ requireApproval: { signatures: 0 }, protected: true, store: tempFolder() });
+    const laptop = await machine({ requireApproval: { signatures: 0 }, protected: true });
     const given = ["short.json", ...named, "--allow-protected", "small", "--yes"];
     const refused = await laptop.expect(3, "run", ...given);
     const stderr = refused.stderr.replace("; then add", " --yes;");

@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { emitted } from "./ci-emitted.ts";
 import { ciRunner, until } from "./ci-runner.ts";
 import { configured, ofImage, read, templates, yaml } from "./ci-templates.ts";
-import { tempFolder } from "../scratch.ts";
 import { expectEnded } from "./firedrill.ts";
 
 const secrets = { METRICS_TOKEN: "c2VjcmV0LW9mLXRoZS10ZXN0" };
@@ -21,7 +20,7 @@ describe("jobs that nobody attends", function () {
 
   for (const name of [...Object.keys(templates), "--emit github", "--emit systemd", "--emit kubernetes"])
     it(`${name} runs a drill in a protected environment, with a committed approval and a secret`, async () => {
-      const runner = await ciRunner({ environment: `${production}\nlock: { file: ${tempFolder()}/lock }` });
+      const runner = await ciRunner({ environment: production });
       expectEnded(0, [approve], await runner.step(approve, secrets).ended);
       runner.commit();
       const inputs = { ALLOW_PROTECTED: "staging", LOCK_TIMEOUT: "1m" };

@@ -78,7 +78,7 @@ recovery: { timeout: 1m, stableFor: 1s }
       { cwd: runs.path, env: { ...process.env, DB_PASSWORD: "canary-4711" } },
     );
 
-  it("holds once the command took effect and was undone, and reports its output", async () => {
+  it("holds once the command took effect and was undone, and records none of its output", async () => {
     expectEnded(0, ["run"], await start("down").ended);
     const { faults, notes, verdict } = runs.report();
     assert.match(
@@ -87,8 +87,7 @@ recovery: { timeout: 1m, stableFor: 1s }
     );
     assert.equal(faults[0]!.effect!.says, "test -e down says yes");
     assert.match(faults[0]!.undone!.said, /^ran rm -f down$/);
-    assert.ok(notes.some(({ text }) => text === "down: the service is down"));
-    assert.ok(notes.some(({ text }) => text === "down: logged in with ***"));
+    assert.doesNotMatch(JSON.stringify(notes), /the service is down|logged in/);
     assert.equal(isDown(), false);
   });
 

@@ -89,7 +89,7 @@ describe("commands as probes and responses", function () {
     assert.equal(textAt(folder, "smoked"), "ran\n");
   });
 
-  it("is broken by failing checks, with their masked output, and error bars that hold the true outage", async () => {
+  it("is broken by failing checks, without their output, and error bars that hold the true outage", async () => {
     const probes = { ping: probe("ping"), slow: probe("slow"), rows: once("failing"), other: once("unstartable") };
     const keys = { probes, faults: fault("down", "2s"), slos: Object.keys(probes).map(passes) };
     const { stdout } = await run(exitCodes.broken, keys, "--verbose");
@@ -103,10 +103,9 @@ describe("commands as probes and responses", function () {
       const { length } = streams[0]!.outages.find(({ why }) => why === "exit code 1")!;
       assert.ok(length.min <= after - before && length.max >= stillDown - down, JSON.stringify(length));
     }
-    for (const text of [stdout, textAt(runs.newest(), "report.md")])
-      assert.match(text, /<b>2 rows lost<\/b> as \*\*\*/);
-    assert.match(textAt(runs.newest(), "report.html"), /&lt;b&gt;2 rows lost/);
-    for (const file of readdirSync(runs.newest())) assert.doesNotMatch(textAt(runs.newest(), file), /canary/, file);
+    assert.match(stdout, /exit code 3/);
+    for (const file of readdirSync(runs.newest()))
+      assert.doesNotMatch(textAt(runs.newest(), file), /canary|rows lost/, file);
   });
 
   it("is inconclusive when the smoke test never ran", async () => {
@@ -146,10 +145,7 @@ describe("commands as probes and responses", function () {
 
   it("undoes the fault when the runbook fails", async () => {
     await run(exitCodes.aborted, { faults: fault("down", "10m"), respond: respond("outdated") });
-    assert.match(
-      verdictText(runs.report().verdict),
-      /response “runbook” failed[^]*Cause: outdated exited with code 1: no such host/,
-    );
+    assert.match(verdictText(runs.report().verdict), /response “runbook” failed[^]*Cause: outdated exited with code 1/);
     assert.equal(has("down"), false);
   });
 

@@ -38,7 +38,7 @@ describe("firedrill during", function () {
   afterEach(() => runs.remove());
   after(() => etcd.close());
 
-  it("measures the write outage as a witness does, names the output line, and passes on output and exit code", async () => {
+  it("measures the write outage as a witness does, records no output, and passes on output and exit code", async () => {
     const { ended, testimony } = await besideWitness([etcdWrites(etcd.endpoints)], () =>
       during(upgrade(2, 3), "--objective", "longestOutage: 30s"),
     );
@@ -51,8 +51,7 @@ describe("firedrill during", function () {
     // Signals take time. The witness knows the upper bound.
     assert.ok(min > 1_500 && max > 2_000, `${min} to ${max} ms`);
     expectAgreement(runs.report(), "writes", testimony);
-    const at = (line: string): number => notes.find(({ text }) => text === `command: ${line}`)!.atMs;
-    assert.ok(at("done") - at("upgrading") >= 1_990);
+    assert.doesNotMatch(JSON.stringify(notes), /upgrading/);
     assert.match(faults[0]!.effect!.says, /^it ended with 3 after [2-9]/);
   });
 

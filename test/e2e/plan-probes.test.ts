@@ -99,7 +99,7 @@ export default defineProbe({
     assert.match(text, /port \(127.0.0.1:\d+\): good/);
     assert.match(text, /name \(.*: BAD: .*; check the port/);
     assert.match(text, /health \(.*: BAD: .*; check the port/);
-    assert.match(text, /reads \(ls missing\): BAD: exit code 2: ls: /);
+    assert.match(text, /reads \(ls missing\): BAD: exit code 2$/m);
     assert.match(text, /own: good/);
     assert.match(text, /buggy: UNKNOWN: .*oops/);
     assert.deepEqual(text.match(/\S+(?=: not tried)/g), ["sends", "writes", "own-write"]);

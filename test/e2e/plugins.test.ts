@@ -147,7 +147,7 @@ export default defineProbe({ name: "mine", schema: z.object({ password: z.string
     const { stdout } = await exits(4, ...run, ...env);
     for (const line of stdout.trim().split("\n")) JSON.parse(line);
     assert.match(stdout, /the plugin of probe own failed: Cannot read .* \(mine\.ts:7\)/);
-    assert.match(stdout, /probe own printed: \{ not JSON/);
+    assert.doesNotMatch(stdout, /not JSON/);
     assert.equal(existsSync(at("broken")), false);
     await eventually("its end", () => processes().length === 0);
   });

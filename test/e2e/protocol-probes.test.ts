@@ -165,7 +165,7 @@ describe("tcp, dns and grpc, against CoreDNS and etcd", () => {
   it("tcp checks the reply", async () => {
     const request = { address: plain, send: "GET /version HTTP/1.0\r\n\r\n" };
     assert.equal(await ask("tcp", { ...request, expect: "etcdserver" }), "good");
-    assert.equal(await ask("tcp", { ...request, expect: "redis" }), 'bad: the reply lacks "redis"');
+    assert.equal(await ask("tcp", { ...request, expect: "redis" }), "bad: the reply lacks the expected text");
   });
 
   it("tcp and grpc use the host's CA and client certificate", async () => {

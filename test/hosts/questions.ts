@@ -135,7 +135,7 @@ export const questions: Readonly<Record<string, Question>> = {
         { api: health(new URL(paymentsUrl).origin, { expect: { json: { status: "UP" } } }) },
         always,
       ),
-    answer: { ...broken(/wrong answer/), note: /the JSON field status is "DEGRADED", expected "UP"/ },
+    answer: { ...broken(/wrong answer/), note: /the JSON field status is "DEGRADED", which is not the expected text/ },
   },
   "does a smoke test pass afterwards": {
     drill: drill(pauseFollower, { pay, smoke: { kind: "command", run: "smoke-test", once: "after-recovery" } }, always),

@@ -38,7 +38,7 @@ describe("a role that is looked up on real hosts", () => {
 
     await hosts.sh("m3", "rm /var/recovery");
     const { stderr } = await user.expectExit(3, "plan", drill, ...env);
-    assert.match(stderr, /m2 says yes \(output f\), m3 can't be asked \(exit code 1: .*No such file/);
+    assert.match(stderr, /m2 says yes \(its output is as expected\), m3 can't be asked \(exit code 1\)/);
   });
 
   it("follows Patroni's primary through each repeat of a gate", async () => {

@@ -56,7 +56,7 @@ describe("firedrill during, in the lab", function () {
     assert.equal(code, 0, stderr);
     const report = runs.report();
     expectAgreement(report, "writes", testimony);
-    assert.equal(report.notes.filter(({ text }) => text.startsWith("command: replacing peer-")).length, 2);
+    assert.doesNotMatch(JSON.stringify(report.notes), /replacing peer-/);
   });
 
   it("measures a program that fails half way, and names it in the JUnit file", async () => {

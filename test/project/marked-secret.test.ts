@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import type { SchemaKind } from "../../cli/reference/command.ts";
 import { createMask, messageOf, type Mask } from "../../runner/core/index.ts";
 import { parseEnvironment } from "../../runner/environment/environment-file.ts";
 import { maskSecrets, type Environment } from "../../runner/environment/index.ts";
@@ -8,14 +7,7 @@ import { loadGameday } from "../../scenarios/gameday.ts";
 import { loadScenario } from "../../scenarios/load.ts";
 import { loadSuite } from "../../scenarios/suite.ts";
 import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
-import { shippedSchema } from "../shipped-schema.ts";
-
-type Schema = Record<string, unknown>;
-/** A key, a file with a value only there, and the kinds that lead to it. */
-interface Place {
-  readonly key: string;
-  readonly file: (value: string) => unknown;
-}
+import { placesIn } from "../schema-places.ts";
 
 const marked = "marked7788";
 /** Longer than the part of a value that a refusal shows. */
@@ -23,56 +15,6 @@ const inAddresses = [
   `https://user:${marked}${"x".repeat(60)}@host.example/`,
   `https://host.example/hook?a=b&api_key=${marked}`,
 ];
-
-async function placesIn(name: string): Promise<Place[]> {
-  const whole = (await shippedSchema(name as SchemaKind)) as Schema;
-  const below = (schema: Schema, kind: object = {}): Place[] => {
-    const {
-      $ref,
-      properties = {},
-      items,
-      additionalProperties: values,
-      anyOf = [],
-      oneOf = [],
-      allOf = [],
-    } = schema as {
-      $ref?: string;
-      properties?: Record<string, Schema>;
-      items?: unknown;
-      additionalProperties?: unknown;
-      anyOf?: Schema[];
-      oneOf?: Schema[];
-      allOf?: Schema[];
-    };
-    const named = (
-      properties["kind"] ?? (schema["if"] as { properties?: Record<string, Schema> } | undefined)?.properties?.["kind"]
-    )?.["const"];
-    const own = named === undefined ? kind : { kind: named };
-    const under = (key: string, child: unknown, wrap: (value: unknown) => unknown): Place[] =>
-      typeof child !== "object" || child === null
-        ? []
-        : [{ key: "", file: (value: string): unknown => value }, ...below(child as Schema)].map((one) => ({
-            key: `${key}${one.key}`,
-            file: (value) => wrap(one.file(value)),
-          }));
-    const same = [
-      ...anyOf,
-      ...oneOf,
-      ...allOf,
-      schema["then"],
-      $ref && (whole["$defs"] as Schema)[$ref.split("/").at(-1)!],
-    ].filter((one) => one !== undefined) as Schema[];
-    return [
-      ...Object.entries(properties).flatMap(([key, child]) =>
-        under(`.${key}`, child, (value) => ({ ...own, [key]: value })),
-      ),
-      ...under("[]", items, (value) => [value]),
-      ...under(".some", values, (value) => ({ some: value })),
-      ...same.flatMap((one) => below(one, own)),
-    ];
-  };
-  return [...new Map(below(whole).map((place) => [JSON.stringify(place.file("")), place])).values()];
-}
 
 const vocabulary = await loadKinds();
 const loaders: Readonly<Record<string, (text: string, mask: Mask) => unknown>> = {

@@ -6,10 +6,11 @@ import type { JudgedRun } from "../../runner/judging/judged-run.ts";
 import { verdictText } from "../verdict-text.ts";
 import { judged } from "./catalogue-runs.ts";
 import { quickCluster, type DrawnDrill } from "./life.ts";
+import { vocabulary } from "../cli/import/imported.ts";
 
 async function ran(experiment: object, more: object = {}): Promise<JudgedRun> {
   const drill = {
-    ...(parse(drillText(convert(JSON.stringify(experiment), "given.json").experiments[0]!)) as DrawnDrill),
+    ...(parse(drillText(convert(JSON.stringify(experiment), "given.json").experiments[0]!, vocabulary)) as DrawnDrill),
     ...more,
   };
   return judged(drill, { cluster: quickCluster }, 7);

@@ -16,7 +16,14 @@ import { recurringOf } from "../scheduler.ts";
 import { version } from "../../version.js";
 import { quoted } from "../../../scenarios/shell.ts";
 import { accountName, emitKubernetes, environmentInCluster } from "./kubernetes.ts";
-import { approvalOf, replacedLockWarnings, requireAbsolutePlugins, variablesIn, withApprovals } from "./environment.ts";
+import {
+  hasPrivateValues,
+  approvalOf,
+  replacedLockWarnings,
+  requireAbsolutePlugins,
+  variablesIn,
+  withApprovals,
+} from "./environment.ts";
 import { emitGithub } from "./github.ts";
 import { filesNamedBy } from "./named-files.ts";
 import type { EmitInput, EmittedFile } from "./schedule.ts";
@@ -41,7 +48,9 @@ export async function emitCommand(file: string, options: EmitOptions): Promise<n
   if (environment.plugins && namedOptions(options) === undefined) await requireMayRun({ ...chosen, by: file });
   const kinds = await loadKinds(environment);
   const drills = await drillsOfAll(schedule, file, kinds, chosen.environment);
+  const environmentText = await readText(chosen.file, environmentLimitBytes);
   const input: EmitInput = {
+    hasPrivateValues: hasPrivateValues(environmentText, drills, kinds),
     name: gameday.name,
     title: gameday.title,
     recurring: schedule.map((slot) => recurringOf(slot, gameday)),
@@ -52,7 +61,7 @@ export async function emitCommand(file: string, options: EmitOptions): Promise<n
       })),
     ),
     gamedayFile: basename(file),
-    environment: await readText(chosen.file, environmentLimitBytes),
+    environment: environmentText,
     version: version(),
     allowProtected: options.allowProtected,
   };
@@ -224,11 +233,18 @@ function inRepository(folder: string): string {
 }
 
 async function write(folder: string, files: readonly EmittedFile[]): Promise<void> {
-  for (const { path, text, isExecutable } of files) {
+  const ignored = files.flatMap(({ path, isPrivate }) => (isPrivate ? `/${path}\n` : []));
+  if (ignored.length > 0)
+    warn(`warning: your files hold private values, so .gitignore lists their copies in ${folder}`);
+  const all: readonly EmittedFile[] = [
+    ...files,
+    ...(ignored.length > 0 ? [{ path: ".gitignore", text: ignored.join("") }] : []),
+  ];
+  for (const { path, text, isExecutable, isPrivate } of all) {
     const target = join(folder, path);
     await writing(target, async () => {
       await mkdir(dirname(target), { recursive: true });
-      replaceFile(target, text, { mode: isExecutable ? 0o777 : 0o666 });
+      replaceFile(target, text, { mode: (isExecutable ? 0o777 : 0o666) & (isPrivate ? 0o700 : 0o777) });
     });
   }
 }

@@ -2,7 +2,15 @@ import { existsSync } from "node:fs";
 import { basename, isAbsolute } from "node:path";
 import { parseDocument, visit } from "yaml";
 import { asBadFile, ExpectedError } from "../../../runner/core/index.ts";
-import { approvalRule, environmentLimitBytes, type Environment } from "../../../runner/environment/index.ts";
+import {
+  approvalRule,
+  eachValue,
+  environmentLimitBytes,
+  maskSecrets,
+  recordedDrill,
+  type Environment,
+} from "../../../runner/environment/index.ts";
+import type { Kinds } from "../../../runner/kinds/index.ts";
 import { drillFingerprint } from "../../../runner/planning/index.ts";
 import { readText } from "../../../scenarios/read-file.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
@@ -19,6 +27,15 @@ export function variablesIn(text: string): string[] {
     },
   });
   return [...names].sort();
+}
+
+/** Whether the environment file or a drill spells out a value that records may not have. A reference holds none. */
+export function hasPrivateValues(environment: string, drills: readonly Scenario[], kinds: Kinds): boolean {
+  const literal = eachValue(parseDocument(environment).toJS(), (value) =>
+    /^\$\{(?:env|file):/.test(String(value)) ? undefined : value,
+  ) as Environment;
+  const differs = (one: object, other: object): boolean => JSON.stringify(one) !== JSON.stringify(other);
+  return differs(maskSecrets(literal), literal) || drills.some((drill) => differs(recordedDrill(drill, kinds), drill));
 }
 
 /** For a schedule that runs without the checkout, where a missing plugin would fail every run. */

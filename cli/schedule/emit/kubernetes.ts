@@ -34,7 +34,7 @@ export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind, name: metadata.name },
       subjects,
     })),
-    config: [configMap(input, meta(`firedrill-${name}`))],
+    config: [configOf(input, meta(configName(input)))],
     runs: [
       {
         apiVersion: "v1",
@@ -80,6 +80,7 @@ export function emitKubernetes(input: KubernetesInput): EmittedFile[] {
     },
     ...Object.entries(objects).map(([part, all]) => ({
       path: `${part}.yaml`,
+      ...(part === "config" && input.hasPrivateValues && { isPrivate: true }),
       text: all.map((one) => stringify(one, { lineWidth: 0, aliasDuplicateObjects: false })).join("---\n"),
     })),
   ];
@@ -92,11 +93,17 @@ function pinned(image: string): string {
     : `# Pin the image ${image} to its digest: regenerate this with --image ${image}@sha256:…\n`;
 }
 
-function configMap({ files, environment }: KubernetesInput, metadata: object): object {
+/** The Secret with the schedule's own name is the user's, and has the variables. */
+const configName = ({ name, hasPrivateValues }: KubernetesInput): string =>
+  `firedrill-${name}${hasPrivateValues ? "-files" : ""}`;
+
+/** Everybody with the role `view` can read a ConfigMap. */
+function configOf({ files, environment, hasPrivateValues }: KubernetesInput, metadata: object): object {
   const data = Object.fromEntries([
     ...files.map(({ path, text }) => [configKey(path), text]),
     ["environment.yaml", environment],
   ]);
+  if (hasPrivateValues) return { apiVersion: "v1", kind: "Secret", metadata, stringData: data };
   return { apiVersion: "v1", kind: "ConfigMap", metadata, data };
 }
 
@@ -170,8 +177,8 @@ function podOf(input: KubernetesInput): object {
     volumes: [
       {
         name: "config",
-        configMap: {
-          name: `firedrill-${name}`,
+        [input.hasPrivateValues ? "secret" : "configMap"]: {
+          [input.hasPrivateValues ? "secretName" : "name"]: configName(input),
           items: [...files, { path: "environment.yaml", isExecutable: false }].map(({ path, isExecutable }) => ({
             key: configKey(path),
             path,

@@ -2,12 +2,16 @@ import type { Recurring } from "../../../runner/campaigns/index.ts";
 import { ExpectedError } from "../../../runner/core/index.ts";
 
 export interface EmittedFile {
+  /** It holds private values, so only its owner may read it, and git ignores it. */
+  readonly isPrivate?: boolean | undefined;
   readonly path: string;
   readonly text: string;
   readonly isExecutable?: boolean;
 }
 
 export interface EmitInput {
+  /** Whether the files that are copied hold values that records may not have. */
+  readonly hasPrivateValues?: boolean | undefined;
   readonly name: string;
   readonly title: string;
   readonly recurring: readonly Recurring[];

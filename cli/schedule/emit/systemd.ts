@@ -41,6 +41,7 @@ ProtectSystem=strict
 ProtectHome=yes
 PrivateTmp=no
 `;
+  const privacy = input.hasPrivateValues && { isPrivate: true };
   return [
     {
       path: `${unit}.service`,
@@ -76,8 +77,8 @@ OnCalendar=*:3/10
 WantedBy=timers.target
 `,
     },
-    ...files.map((file) => ({ ...file, path: `config/${file.path}` })),
-    { path: "config/environment.yaml", text: environment },
+    ...files.map((file) => ({ ...file, path: `config/${file.path}`, ...privacy })),
+    { path: "config/environment.yaml", text: environment, ...privacy },
     {
       path: "install.sh",
       text: `#!/bin/sh
@@ -85,7 +86,7 @@ WantedBy=timers.target
 set -eu
 getent passwd firedrill >/dev/null || useradd --system --home-dir /var/lib/${unit} --shell /usr/sbin/nologin firedrill
 install -d -m 0755 ${config}
-cp -R config/. ${config}/
+cp -R config/. ${config}/${input.hasPrivateValues ? `\nchgrp -R firedrill ${config}\nchmod -R g+rX,o-rwx ${config}` : ""}
 install -m 0644 ${unit}*.service ${unit}*.timer /etc/systemd/system/
 systemctl daemon-reload
 systemctl enable --now ${timerGroups(input.recurring)

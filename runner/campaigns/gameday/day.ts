@@ -1,7 +1,7 @@
 import { access, readFile } from "node:fs/promises";
 import { join } from "node:path";
 import type { Gameday } from "../../../scenarios/gameday.ts";
-import { exitCodes, ExpectedError, messageOf, type Clock, type Mask } from "../../core/index.ts";
+import { exitCodes, ExpectedError, messageOf, writeRecord, type Clock, type Mask } from "../../core/index.ts";
 import { hashedLines, openAgain, openFile, parseJournal, type JournalSink } from "../../journal/index.ts";
 import type { JudgedRun, JudgedSlo } from "../../judging/index.ts";
 import type { PlannedStep } from "./draw.ts";
@@ -225,18 +225,18 @@ export async function openDay({ folder, clock, mask, again = false }: DayJournal
   return {
     folder,
     entries,
-    append(type, body) {
-      const entry = {
-        seq: (entries.at(-1)?.seq ?? -1) + 1,
-        at: new Date(clock.wall()).toISOString(),
-        t: Math.round(clock.now() - beganMs),
-        type,
-        ...mask.data(body),
-      } as unknown as DayEntry;
-      entries.push(entry);
-      writing = writing.then(() => write(entry));
-      return writing;
-    },
+    append: (type, body) =>
+      writeRecord(body, mask, (safe) => {
+        const entry = {
+          seq: (entries.at(-1)?.seq ?? -1) + 1,
+          at: new Date(clock.wall()).toISOString(),
+          t: Math.round(clock.now() - beganMs),
+          type,
+          ...safe,
+        } as unknown as DayEntry;
+        entries.push(entry);
+        return (writing = writing.then(() => write(entry)));
+      }),
     close: () => sink.close(),
   };
 }

@@ -10,6 +10,8 @@ import {
   Refused,
   replaceFile,
   text,
+  writeRecord,
+  type Mask,
   type Clock,
 } from "../../core/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
@@ -81,7 +83,8 @@ export async function resumeMargin(last: MarginState, input: ResumeInput): Promi
 }
 
 /** @throws the system's error */
-export function writeState(out: string, state: MarginState): void {
+export function writeState(out: string, state: MarginState, mask: Pick<Mask, "data">): void {
   mkdirSync(join(out, state.margin), privateFolder);
-  replaceFile(join(out, state.margin, stateFileName), `${JSON.stringify(state)}\n`);
+  const path = join(out, state.margin, stateFileName);
+  writeRecord(state, mask, (safe) => replaceFile(path, `${JSON.stringify(safe)}\n`));
 }

@@ -7,6 +7,9 @@ import {
   messageOf,
   privateFile,
   privateFolder,
+  writeRecord,
+  createMask,
+  type Mask,
   type Clock,
 } from "../../core/index.ts";
 import { recordSchema, type RecordOf, type ScheduleRecord } from "./state.ts";
@@ -44,7 +47,7 @@ export async function readRecords(folder: string): Promise<ScheduleRecord[]> {
 }
 
 /** @throws ExpectedError when the folder or the file can't be made, or a line before the last is not a record */
-export async function openStateFile(folder: string, clock: Clock): Promise<StateFile> {
+export async function openStateFile(folder: string, clock: Clock, mask: Mask = createMask()): Promise<StateFile> {
   const path = join(folder, stateFileName);
   try {
     await mkdir(folder, privateFolder);
@@ -56,9 +59,11 @@ export async function openStateFile(folder: string, clock: Clock): Promise<State
       async append(record) {
         const whole = recordSchema.parse({ ...record, at: new Date(clock.wall()).toISOString() });
         try {
-          const line = lineOf(withoutDetails(whole));
-          if (line !== lineOf(whole)) await details.append(lineOf(whole));
-          await file.append(line);
+          await writeRecord(whole, mask, async (safe) => {
+            const line = lineOf(withoutDetails(safe));
+            if (line !== lineOf(safe)) await details.append(lineOf(safe));
+            await file.append(line);
+          });
         } catch (error) {
           throw new ExpectedError(
             `the state of the schedule can't be written, so nothing more is started: ${path}: ${messageOf(error)}`,

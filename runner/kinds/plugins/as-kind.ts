@@ -11,7 +11,7 @@ import {
   type Mask,
   type ProbeWording,
 } from "../../core/index.ts";
-import { credentialsAt, hasPrivateResponses, secretsOfProbe } from "../../environment/index.ts";
+import { credentialsAt, hasPrivateResponses, privateValuesOf } from "../../environment/index.ts";
 import { workingFamilies } from "../../platform/index.ts";
 import { hostPort, splitHostPort, type CheckResult, type ProbePlugin } from "../plugin.ts";
 import { defineProbe, type Probe, type ProbeContext } from "../probe.ts";
@@ -98,7 +98,7 @@ export function asKind(probe: Implementation): Probe {
       credentialsAt(one, credentials).some(([, host]) => hasPrivateResponses(host)),
     );
     const session = await probe.open(settingsOf(spec), context, isPrivate);
-    const mask = maskForEchoes(Object.values(secretsOfProbe(settingsOf(spec))), context.world.mask);
+    const mask = maskForEchoes(privateValuesOf(settingsOf(spec), common.schema), context.world.mask);
     const access = { addresses, logIn: credentialSource(context.world), mask };
     return {
       call: (signal, operation, minTimeoutMs = 0) =>

@@ -7,7 +7,16 @@ import { dirname } from "node:path";
 import type { Readable } from "node:stream";
 import { text as readAll } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
-import { ExpectedError, hasCode, jsonOf, killGroup, messageOf, scheduleOnceRead, time } from "../../core/index.ts";
+import {
+  ExpectedError,
+  hasCode,
+  jsonOf,
+  killGroup,
+  messageOf,
+  scheduleOnceRead,
+  time,
+  showOnTerminal,
+} from "../../core/index.ts";
 import type { ProgramAccess } from "../../platform/index.ts";
 import type { ProbeContext } from "../probe.ts";
 import { onlyOwnWords } from "./own-words.ts";
@@ -90,7 +99,7 @@ export interface PluginSession extends Session {
   ping(): Promise<void>;
 }
 
-interface PluginInput extends Pick<ProbeContext, "clock" | "name" | "note" | "timeoutMs"> {
+interface PluginInput extends Pick<ProbeContext, "clock" | "name" | "timeoutMs"> {
   readonly settings: Settings;
   readonly dnsServer: string | undefined;
   /** It may see responses that must not be recorded. */
@@ -176,7 +185,7 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   const outputs = [child.stdout!, child.stderr!];
   for (const output of outputs)
     firstLines(output, (line) =>
-      input.note(`${input.isFault ? "plugin" : "probe"} ${input.name} printed: ${filter(line)}`),
+      showOnTerminal(`${input.isFault ? "plugin" : "probe"} ${input.name} printed: ${filter(line)}`),
     );
   child
     .stdin!.on("error", kill)

@@ -5,6 +5,7 @@
 import type { UndoRecord } from "../../core/index.ts";
 import { undoDigest, type Environment } from "../../environment/index.ts";
 import type { Fault } from "../fault.ts";
+import { shownUrl } from "../../../scenarios/private-values.ts";
 
 type Values = Readonly<Record<string, unknown>>;
 
@@ -23,7 +24,7 @@ const aws: Readonly<Record<string, ReleasedLayout>> = {
   "asg-launch-failure": { repeatsHeaderIn: "exclusion" },
   "asg-suspend": { settings: ({ processes }) => ({ processes }) },
   "ecs-task-stop": {},
-  "edge-rule": { settings: ({ url }) => ({ url }) },
+  "edge-rule": { settings: ({ url }) => ({ url: shownUrl(String(url)) }) },
   "elasticache-failover": {},
   "etcd-member-kill": {},
   "fis-experiment": { settings: (_settings, [state]) => experimentSettings(state as unknown as Experiment) },
@@ -112,7 +113,7 @@ const machines: Readonly<Record<string, ReleasedLayout>> = {
     settings: ({ snapshotAge }, [state]) => ({ snapshot: state!["snapshot"], snapshotAgeMs: snapshotAge }),
   },
   "etcd-space": {},
-  "event-poison": { settings: ({ text, count }, [state]) => ({ topic: state!["topic"], text, count }) },
+  "event-poison": { settings: ({ count }, [state]) => ({ topic: state!["topic"], count }) },
   "memory-pressure": {},
   "mesh-latency": {},
   "network-cut": {},

@@ -1,4 +1,4 @@
-import { messageOf, whyNotMaskable, type Mask } from "../../core/index.ts";
+import { messageOf, whyNotMaskable, writeRecord, type Mask } from "../../core/index.ts";
 import type { Environment } from "../../environment/index.ts";
 import type { JudgedRun } from "../../judging/index.ts";
 
@@ -42,14 +42,15 @@ export async function exportTelemetry(
       import("./otlp.ts"),
       import("./telemetry-data.ts"),
     ]);
-    const safe = mask.data(run);
-    await sendOtlp({
-      trace: traceOf(safe),
-      figures: figuresOf(safe),
-      receiver: { settings: opentelemetry, variables, timeoutMs },
-      version,
-      environment: name,
-    });
+    await writeRecord(run, mask, (safe) =>
+      sendOtlp({
+        trace: traceOf(safe),
+        figures: figuresOf(safe),
+        receiver: { settings: opentelemetry, variables, timeoutMs },
+        version,
+        environment: name,
+      }),
+    );
     return "delivered";
   } catch (error) {
     return messageOf(error);

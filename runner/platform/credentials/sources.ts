@@ -123,11 +123,9 @@ async function runTokenCommand(words: readonly string[], options: SourceOptions,
   if (missing !== undefined) throw new Error(missing);
   let output = "";
   const stdout = (text: string): void => void (output = (output + text).slice(0, tokenLimitBytes));
-  const { exitCode, said } = await commands.run(command, { signal, stdout });
+  const { exitCode } = await commands.run(command, { signal, stdout });
   if (exitCode === 0) return parseToken(output, "the command");
-  // With `set -x` or `curl -v`, its errors may hold a token that nobody has told the mask about.
-  const safe = said.replaceAll(/[\w.~+=-]{20,}/g, (word) => (/\d/.test(word) ? "***" : word));
-  throw new Error(`the command exited with ${exitCode}${safe && ` (${safe})`}`);
+  throw new Error(`the command exited with ${exitCode}`);
 }
 
 function awsKeys(

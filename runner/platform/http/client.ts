@@ -37,6 +37,7 @@ import {
   type HttpResponse,
   type OnResult,
 } from "./transport.ts";
+import { partsOf } from "../../../scenarios/private-values.ts";
 
 export interface HttpClient {
   /**
@@ -176,7 +177,10 @@ type OnChecked = (checked: Checked, response?: HttpResponse) => void;
 function openChannel(spec: RequestSpec, options: SenderOptions) {
   const { patterns, hears = false } = options;
   const secrets = Object.entries(spec.headers).flatMap(([name, value]) => (isSecretHeader(name, value) ? [value] : []));
-  const mask = maskForEchoes(secrets, options.mask);
+  const mask = maskForEchoes(
+    [...secrets, ...partsOf(spec.url), spec.body ?? "", ...partsOf(spec.body ?? "")],
+    options.mask,
+  );
   const login = options.credentials.for(spec);
   const expectation = expectationOf(spec, patterns, mask, login);
   const isRead = readsBody(spec.expect) || hears;

@@ -68,8 +68,10 @@ export function expectationOf(
       if (json === undefined) return wrong(() => instead("is not JSON"));
       for (const { path, keys, value } of fields) {
         const found = keys.reduce<unknown>(fieldOf, json);
-        if (found !== value)
-          return wrong(() => `the JSON field ${path} is ${shown(path, found)}, expected ${expected(path, value)}`);
+        if (found === value) continue;
+        const wanted =
+          typeof value === "string" ? "which is not the expected text" : `expected ${expected(path, value)}`;
+        return wrong(() => `the JSON field ${path} is ${shown(path, found)}, ${wanted}`);
       }
     }
     if (expect.bodyMatches === undefined) return ok;

@@ -7,6 +7,7 @@ import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
 import { z } from "zod";
 import type { ConfigSnapshot } from "../../../scenarios/config-snapshot.ts";
+import { shownCommand } from "../../../scenarios/private-values.ts";
 import { quoted } from "../../../scenarios/shell.ts";
 import {
   ExpectedError,
@@ -19,6 +20,7 @@ import {
   privateFolder,
   readOwn,
   seesProcesses,
+  showOnTerminal,
   startTimeOf,
   time,
   type Clock,
@@ -28,7 +30,6 @@ import { asChange } from "../changes.ts";
 import { lacking, withRecordedScripts } from "../../environment/index.ts";
 import { unless } from "../swap-file.ts";
 import { OutputTail, printable } from "./output-tail.ts";
-import { lastLines } from "./shell.ts";
 import type { ProgramAccess } from "../programs/index.ts";
 import type { Variables } from "../proxy.ts";
 
@@ -68,7 +69,7 @@ export interface CommandsClient {
    * killed a few seconds later.
    *
    * @param mark written to disk before it starts. Its children then include those in other process groups of its session
-   * @returns its exit code, and the end of its output
+   * @returns its exit code. What it prints is private, so only the terminal shows it
    * @throws ExpectedError when it can't be started, or took too long; the signal's reason
    */
   run(
@@ -78,16 +79,17 @@ export interface CommandsClient {
       readonly mark?: CommandMark;
       /** Also kills its children if it exits by itself, but not with 0. */
       readonly killsLeftovers?: "on-failure" | undefined;
-      heard?(line: string): void;
-      /** Takes its standard output unchanged, which is then left out of `said`. */
+      /** Starts each line of its output on the terminal. Without it, the output only shows if it fails. */
+      readonly label?: string;
+      /** Takes its standard output, which is then not shown. */
       readonly stdout?: (text: string) => void;
     },
-  ): Promise<{ readonly exitCode: number; readonly said: string }>;
+  ): Promise<{ readonly exitCode: number }>;
   /**
    * Runs a check, which leaves nothing of its process group running, however it ends.
    *
-   * @returns `output`: the last lines of its standard output, then of its standard error, masked. `stdout`: unmasked,
-   * for comparing only; undefined if it was too long to keep
+   * @returns `output`: the last lines of its standard output, then of its standard error, for the terminal only.
+   * `stdout`: for comparing only; undefined if it was too long to keep
    * @throws ExpectedError when it can't be started
    */
   capture(
@@ -238,7 +240,7 @@ export function connectCommands({
       cancel();
       if (signal?.aborted) return "cancelled";
       if (error instanceof ExpectedError) throw error;
-      const text = words.map(quoted).join(" ");
+      const text = shownCommand(words).map(quoted).join(" ");
       throw new ExpectedError(`${text} can't be started in ${where}: ${messageOf(error)}`, undefined, { cause: error });
     } finally {
       takeBack();
@@ -258,16 +260,16 @@ export function connectCommands({
         return (await isRunnable(command.folder)) ? undefined : `there is no folder ${command.folder}`;
       }),
 
-    async run(command, { signal, mark, killsLeftovers, stdout, heard } = {}) {
-      const text = command.words.map(quoted).join(" ");
+    async run(command, { signal, mark, killsLeftovers, stdout, label } = {}) {
+      const text = shownCommand(command.words).map(quoted).join(" ");
       const lines: string[] = [];
       const hide = maskOf(command);
       const onLine = (line: string): void => {
         const seen = printable(line, hide).trim();
         if (seen === "") return;
+        if (label !== undefined) return showOnTerminal(`${label}: ${seen}`);
         lines.push(seen);
         if (lines.length > 5) lines.shift();
-        heard?.(seen);
       };
       const listen: ExecuteOptions["listen"] = (out, errors) => {
         if (stdout) out.setEncoding("utf8").on("data", stdout);
@@ -275,13 +277,12 @@ export function connectCommands({
       };
       const exit = await asChange(() => execute(command, { signal, mark, killsLeftovers, listen }));
       signal?.throwIfAborted();
-      const said = lastLines(lines.join("\n"));
+      // A check says no with 1, and is asked again and again.
+      if (exit !== 0 && (exit !== 1 || stdout)) for (const line of lines) showOnTerminal(`${text}: ${line}`);
       if (exit === "timeout")
-        throw new ExpectedError(
-          `${text} did not finish within ${time(command.timeoutMs)}, and was stopped${said && `; it said: ${said}`}`,
-        );
+        throw new ExpectedError(`${text} did not finish within ${time(command.timeoutMs)}, and was stopped`);
       if (typeof exit !== "number") throw new ExpectedError(`${text} was killed by ${exit}`);
-      return { exitCode: exit, said };
+      return { exitCode: exit };
     },
 
     async capture(command, signal) {

@@ -9,14 +9,13 @@ describe("a recorded command", () => {
     [["./upgrade.sh"], "./upgrade.sh"],
     [["bash", "package.json"], "bash package.json"],
     [["mysql", "-p", "hunter"], "mysql …"],
-    [["login", "from-a-variable"], "login …"],
+    [["login", "hunter"], "login …"],
     [["env", "TOKEN=hunter", "helm"], "env …"],
     [["sh", "-c", "argocd app sync --auth-token hunter"], "argocd app …"],
     [["/bin/bash", "-e", "-c", "TOKEN=hunter deploy"], "/bin/bash …"],
   ];
   for (const [words, name] of named)
-    it(`is named ${name} for ${words.join(" ")}`, () =>
-      assert.equal(commandName(words, { PW: "from-a-variable" }, createMask()), name));
+    it(`is named ${name} for ${words.join(" ")}`, () => assert.equal(commandName(words, createMask()), name));
 
   it("has its secret arguments masked in its output", () => {
     const mask = maskForProgram(

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { drillText } from "../../../cli/import/drill-text.ts";
 import { convert } from "../../../cli/import/import.ts";
 import { pathText } from "../../../scenarios/yaml-tree.ts";
-import { imported, only } from "./imported.ts";
+import { imported, only, vocabulary } from "./imported.ts";
 
 type Path = (string | number)[];
 
@@ -126,7 +126,9 @@ function otherThan(value: unknown): unknown {
 
 /** The text of a drill has the notes too, so this is all that an import says. */
 const outcomeOf = (experiment: object): string =>
-  convert(JSON.stringify(experiment), "x.json").experiments.map(drillText).join();
+  convert(JSON.stringify(experiment), "x.json")
+    .experiments.map((one) => drillText(one, vocabulary))
+    .join();
 
 /** Whether a note stands for the whole field at this path. */
 function isNoted(experiment: object, path: Path): boolean {

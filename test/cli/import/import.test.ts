@@ -94,7 +94,7 @@ describe("firedrill import", () => {
         "x",
       );
       const set = { zone: "eu-west-1b", shop: "shop" };
-      const drill = loadScenario(drillText(experiments[0]!), { file: "drill.yaml", vocabulary, set });
+      const drill = loadScenario(drillText(experiments[0]!, vocabulary), { file: "drill.yaml", vocabulary, set });
       assert.deepEqual(faultsOf(drill), [
         ["instance-reboot", { zone: "eu-west-1b" }, 0],
         ["pod-kill", { namespace: "shop", labels: { tier: "web" }, pick: 1 }, 0],

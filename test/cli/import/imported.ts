@@ -19,7 +19,7 @@ export function imported(file: string | object): Imported {
   const { experiments } = convert(typeof file === "string" ? file : JSON.stringify(file), "given.yaml");
   const drills = experiments
     .filter((one) => obstacleTo(one) === undefined)
-    .map((one) => loadScenario(drillText(one), { file: "drill.yaml", vocabulary }));
+    .map((one) => loadScenario(drillText(one, vocabulary), { file: "drill.yaml", vocabulary }));
   const notes = experiments.flatMap(({ source }) => source.notes());
   const left = notes.filter(({ fate }) => fate === "left" || fate === "invalid");
   return {

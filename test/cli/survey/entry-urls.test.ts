@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { parse, stringify } from "yaml";
 import { chooseDrill } from "../../../cli/drills/drill.ts";
 import { stopInWords } from "../../../reports/words/gate.ts";
-import { cellOfRun, maskSurveyHeaders, stopForEntryUrl } from "../../../runner/campaigns/index.ts";
+import { cellOfRun, withoutPrivateValues, stopForEntryUrl } from "../../../runner/campaigns/index.ts";
 import { zoneDrill } from "../../../runner/campaigns/survey/planning/zone-drill.ts";
 import { environmentSchema, withSecretsAsParameters } from "../../../runner/environment/index.ts";
 import type { JudgedRun } from "../../../runner/judging/index.ts";
@@ -90,7 +90,7 @@ describe("an entry URL", () => {
     const cells = [{ id: "web/zone-outage", service: "web", failure: "zone-outage" as const, entry }];
     const run = { zone: "a", cells, workloads: ["shop/deployment/web"], instances: [], includeOutages: false };
     const { text } = (await zoneDrill(run, environmentWith({ ...pay, headers: { "x-own": "$hush-2" } })))!;
-    const written = withSecretsAsParameters(parse(text) as object);
+    const written = withSecretsAsParameters(parse(text) as object, await loadKinds());
     assert.doesNotMatch(stringify(written.drill), /hush/);
     const options = { file: "zone", vocabulary: await loadKinds() };
     assert.deepEqual(
@@ -101,7 +101,7 @@ describe("an entry URL", () => {
     const plan = planOf({}, set);
     const endpoint = { service: "web", port: 80, protocol: "http", headers: { host: "shop.test", "x-own": "hush-3" } };
     const services = plan.services.map((one) => ({ ...one, settings: { headers: "x-own: hush-3" }, endpoint }));
-    const result = JSON.stringify(maskSurveyHeaders({ ...plan, services } as typeof plan));
+    const result = JSON.stringify(withoutPrivateValues({ ...plan, services } as typeof plan));
     assert.doesNotMatch(result, /hush/);
     assert.match(result, /"host":"shop\.test","x-own":"\*\*\*".*host: shop\.test, x-tenant: \*\*\*/);
   });

@@ -33,7 +33,9 @@ describe("the files in an environment's snapshot", () => {
     const snapshot = await snapshotWith({ commands: { one: { run: words } } });
     const command = { words, folder, timeoutMs: 60_000 };
     const client = connectCommands({ variables, clock: realClock, snapshot, programs: async () => noDestination });
-    return { run: async () => (await client.run(command)).said, displaced: () => displacedScript(command, snapshot) };
+    const run = async (): Promise<string> =>
+      (await client.capture(command, new AbortController().signal)).output.join(" ");
+    return { run, displaced: () => displacedScript(command, snapshot) };
   }
 
   it("runs the recorded version of an edited script, which still finds the files beside it", async () => {

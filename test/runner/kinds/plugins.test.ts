@@ -10,6 +10,7 @@ import { writeCertificates } from "../../e2e/certificates.ts";
 import { eventually } from "../../eventually.ts";
 import { afterTest, listen, put, root, tempFolder, textAt } from "../../scratch.ts";
 import { worldFor } from "../../world.ts";
+import { onTerminal } from "../../terminal-output.ts";
 
 const plugin = (members = "", before = ""): string => `import { defineProbe, z } from "firedrill/plugin"; ${before}
 export default defineProbe({ name: "mine", schema: z.object({}), check: () => ({ value: "good" }), ${members} });`;
@@ -21,19 +22,19 @@ async function environmentWith(files: Record<string, string>, folder = tempFolde
 const kindsWith = async (text: string): Promise<Kinds> => loadKinds(await environmentWith({ "mine.ts": text }));
 
 async function open(text: string, { spec = { kind: "mine" }, sections = {}, timeoutMs = 20_000 } = {}) {
-  const [failures, notes]: [string[], string[]] = [[], []];
+  const failures: string[] = [];
   const world = worldFor(sections);
   const context: Partial<ProbeContext> = {
     world,
     clock: realClock,
     name: "p",
     timeoutMs,
-    note: (line) => void notes.push(line),
+    note() {},
     failRun: ({ message }) => failures.push(message),
   };
   const probe = await (await kindsWith(text)).probes[spec.kind]!.open(spec, context as ProbeContext);
   afterTest(() => Promise.all([probe.close(), world.close()]));
-  return { failures, notes, check: (signal = new AbortController().signal) => probe.streams[0]!.check(signal) };
+  return { failures, check: (signal = new AbortController().signal) => probe.streams[0]!.check(signal) };
 }
 
 describe("a plugin", () => {
@@ -134,12 +135,13 @@ describe("a plugin", () => {
     );
     const saidWith = async (login: object): Promise<string> => {
       const traffic = { hosts: ["bank.test"], maxRate: "9/s", maxRequests: 9 };
-      const { check, failures, notes } = await open(text, {
+      const shown = onTerminal();
+      const { check, failures } = await open(text, {
         sections: { traffic, credentials: { "bank.test": login } },
       });
       const reasons = [await check(), await check(), await check(), await check()].map(({ why }) => why);
-      await eventually("its output", () => notes.length > 0);
-      return [...reasons, ...failures, notes[0]].join("\n").replaceAll("[hidden, see quoteResponses]", "…");
+      await eventually("its output", () => shown.length > 0);
+      return [...reasons, ...failures, shown[0]].join("\n").replaceAll("[hidden, see quoteResponses]", "…");
     };
     const said = await saidWith({ token: "a-token" });
     assert.match(said, /^no such key\nstatus 503 …\n…\n… \(mine.ts:\d\).*\n.*failed: … .*\nprobe p printed: got …$/);

@@ -3,7 +3,8 @@ import { globSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { createMask } from "../../../runner/core/index.ts";
 import { readEnvironment, type Environment } from "../../../runner/environment/index.ts";
-import { isSameCommand } from "../../../runner/faults/custom/running/commands.ts";
+import { isRecordedUndo } from "../../../runner/faults/custom/running/recorded-undo.ts";
+import { sampleEnvironment } from "../sample-platform.ts";
 import { copyUndoFiles, withCopiedFiles } from "../../../runner/recovery/undo-files.ts";
 import { pathInSnapshot } from "../../../scenarios/config-snapshot.ts";
 import { put, tempFolder } from "../../scratch.ts";
@@ -61,6 +62,8 @@ describe("the copies of the files that an undo needs", () => {
   });
 
   it("don't count as a changed undo command, unlike other arguments", () => {
+    const isSameCommand = (now: string, undo: string): boolean =>
+      isRecordedUndo({ undo }, { run: ["true"], undo: now.split(" "), timeout: 1 }, [], sampleEnvironment());
     assert.ok(isSameCommand("/a/mend.sh m1", "'/my builds/mend.sh' m1"));
     assert.ok(isSameCommand("sh bin/mend.sh", "sh /copy/bin/mend.sh"));
     assert.ok(!isSameCommand("/a/mend.sh", "/a/other.sh"));

@@ -10,6 +10,7 @@ import { ownershipTagKeys } from "../../../undoing/index.ts";
 import { parseList } from "../dependencies/list.ts";
 import { failuresOf } from "../result.ts";
 import { misplacedExempt, type Place } from "./exemptions.ts";
+import { shownUrl } from "../../../../scenarios/private-values.ts";
 
 const failures = [...new Set(Object.values(failuresOf).flat())];
 const exemptions = ["all", "none", "dependencies", "starting-without", ...failures, "zone-outage", "surge"];
@@ -64,7 +65,9 @@ function problemOf(source: string, key: string, value: string): string | undefin
   if (issue && key === "headers" && hasSecret(value)) return `${source} has a secret; ${issue.message}`;
   // A connection string may have a password.
   const isConnection = key === "dependencies" && /[@=]/.test(value);
-  const shown = isConnection ? "a connection string" : `"${key === "headers" ? maskHeaderList(value) : value}"`;
+  const shown = isConnection
+    ? "a connection string"
+    : `"${key === "headers" ? maskHeaderList(value) : shownUrl(value)}"`;
   return issue && `${source} is ${shown}; ${issue.message}`;
 }
 

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { basename } from "node:path";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import { quoted } from "../../../../scenarios/shell.ts";
 import { advice, ExpectedError, messageOf, type Target } from "../../../core/index.ts";
 import {
   commandFor,
@@ -12,7 +11,6 @@ import {
   snapshotOf,
   stampSharedInputs,
   takesTargets,
-  undoDigest,
   type CommandSettings,
   type Environment,
 } from "../../../environment/index.ts";
@@ -30,12 +28,12 @@ import {
   checkEach,
   commandObjections,
   destinationShape,
-  isSameCommand,
   runCommand,
   runUndo,
   textOf,
   withDestination,
 } from "../running/commands.ts";
+import { isRecordedUndo, recordUndo, undoByHand } from "../running/recorded-undo.ts";
 import { changeKey } from "../../machines/changes/change.ts";
 import { uncheckedCommand } from "./unchecked.ts";
 
@@ -47,6 +45,8 @@ const left = z.strictObject({
   undo: z.string(),
   /** Identifies the undo, its check and their scripts. Records of earlier versions don't have it. */
   undoDigest: z.string().optional(),
+  /** Stands in for the private arguments that `undo` leaves out. */
+  argumentsDigest: z.string().optional(),
   timeoutMs: z.number(),
 });
 const record = z.object({
@@ -84,7 +84,6 @@ export default defineFault({
     const targets = givenAs(context.targets);
     for (const why of uncheckedCommand(spec, command, world.environment)) refuse(why);
     for (const why of await commandObjections(command, targets, world)) refuse(why);
-    const digest = undoDigest(command, world.environment);
     context.plan({
       // A script's folder would crowd out its name.
       runs: textOf([basename(command.run[0]!), ...command.run.slice(1)], targets),
@@ -94,8 +93,7 @@ export default defineFault({
     return {
       command: run,
       targets,
-      undo: command.undo ? textOf(command.undo, targets) : "",
-      ...(digest && { undoDigest: digest }),
+      ...recordUndo(command, targets, world.environment),
       timeoutMs: command.timeout,
       marks: {},
     };
@@ -201,8 +199,7 @@ export default defineFault({
   fromTags: (resources) => readLeft(resources, "command", left.extend(destinationShape))[0]!.left,
 
   byHand(state, { environment }) {
-    const { folder, undo } = commandIfUnchanged(state, environment) ?? {};
-    return undo ? [`${folder === undefined ? "" : `cd ${quoted(folder)} && `}${textOf(undo, state.targets)}`] : [];
+    return commandIfUnchanged(state, environment) ? undoByHand(state.command, state.targets, environment) : [];
   },
 
   reaches({ command, targets }, environment) {
@@ -247,13 +244,10 @@ function heldBy({ command: name, targets }: State, { run, undo = run }: CommandS
  * another machine or in a sweep, the command comes from a file that may have been edited since.
  */
 function commandIfUnchanged(state: State, environment: Environment): CommandSettings | undefined {
-  const { command: name, targets, undo, undoDigest: digest } = state;
+  const { command: name, targets } = state;
   const command = environment.commands?.[name];
   if (!command || snapshotOf(environment)?.loadedFrom !== undefined) return command;
-  const isSame =
-    isSameCommand(command.undo ? textOf(command.undo, targets) : "", undo) &&
-    (digest === undefined || (undoDigest(command, environment) ?? digest).startsWith(digest));
-  return isSame ? command : undefined;
+  return isRecordedUndo(state, command, targets, environment) ? command : undefined;
 }
 
 /** @throws NeedsHuman if the command has changed: it would restore something else, and its check would confirm that */

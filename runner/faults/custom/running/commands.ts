@@ -1,14 +1,8 @@
 // Running the commands of the environment file, for the faults that do.
-import { basename } from "node:path";
+import { shownCommand } from "../../../../scenarios/private-values.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
 import { advice } from "../../../core/index.ts";
-import {
-  isScriptName,
-  takesTargets,
-  unhashedScripts,
-  withTargets,
-  type CommandSettings,
-} from "../../../environment/index.ts";
+import { takesTargets, unhashedScripts, withTargets, type CommandSettings } from "../../../environment/index.ts";
 import type { FaultContext } from "../../../kinds/index.ts";
 import { destinationSchema, type CommandsClient, type World } from "../../../platform/index.ts";
 import { NeedsHuman } from "../../../undoing/index.ts";
@@ -16,25 +10,12 @@ import { NeedsHuman } from "../../../undoing/index.ts";
 /** What `$names` and `$ids` expand to. */
 export type Given = readonly { readonly name: string; readonly id: string }[];
 
-/** Keeps a chatty program from flooding the journal. */
-const maxLines = 500;
 /** sshd drops connections once ten are logging in, as they would on a jump host. */
 const maxChecksAtOnce = 8;
 
+/** A command for these targets, as messages and records may have it. */
 export function textOf(words: readonly string[], targets: Given): string {
-  return withTargets(words, targets).map(quoted).join(" ");
-}
-
-/** Compares two results of {@link textOf}, without the folders of programs and scripts: each checkout has its own. */
-export function isSameCommand(one: string, other: string): boolean {
-  const portable = (text: string): string =>
-    (text.match(/(?:'[^']*'|\\.|[^\s'\\])+/g) ?? [])
-      .map((word, index) => {
-        const name = basename(word.replaceAll("'", ""));
-        return index === 0 || isScriptName(name) ? name : word;
-      })
-      .join(" ");
-  return portable(one) === portable(other);
+  return withTargets(shownCommand(words), targets).map(quoted).join(" ");
 }
 
 function asOwn(
@@ -74,33 +55,31 @@ export async function commandObjections(command: CommandSettings, given: Given, 
   ];
 }
 
-/** Runs it until it exits or the run is stopped, and notes its output. @throws unless it exits with 0 */
+/** Runs it until it exits or the run is stopped. @throws unless it exits with 0 */
 export async function runCommand(
   name: string,
   command: CommandSettings,
   given: Given,
   mark: { readonly key: string; readonly tags: Readonly<Record<string, string>> },
-  { world, note, signal, stopping }: Pick<FaultContext, "world" | "note" | "signal" | "stopping">,
+  { world, signal, stopping }: Pick<FaultContext, "world" | "signal" | "stopping">,
   killsLeftovers?: "on-failure",
 ): Promise<void> {
   const client = await world.commands();
-  let lines = 0;
-  const { exitCode, said } = await client.run(asOwn(command, command.run, given), {
+  const { exitCode } = await client.run(asOwn(command, command.run, given), {
     signal: stopping ? AbortSignal.any([signal, stopping]) : signal,
     mark,
     killsLeftovers,
-    heard: (line) => void ((lines += 1) <= maxLines && note(`${name}: ${line}`)),
+    label: name,
   });
-  if (exitCode !== 0) throw new Error(`${name} exited with code ${exitCode}${said && `: ${said}`}`);
-  if (lines > maxLines) note(`${name}: … and ${lines - maxLines} more lines`);
+  if (exitCode !== 0) throw new Error(`${name} exited with code ${exitCode}`);
 }
 
-/** Runs its undo, and notes the output. @throws unless that exits with 0 */
+/** Runs its undo. @throws unless that exits with 0 */
 export async function runUndo(
   name: string,
   command: CommandSettings,
   given: Given,
-  { world, note, signal }: FaultContext,
+  { world, signal }: FaultContext,
 ): Promise<void> {
   const client = await world.commands();
   const withheld = await (await world.programs()).withheld();
@@ -113,10 +92,8 @@ export async function runUndo(
     throw new NeedsHuman(
       `the undo of ${name} was not run, because ${withheld.join("; ")}. Without that login, its inForce check doesn't see the fault. Restore the login, then run ${advice("recover")}`,
     );
-  const heard = (line: string): void => note(`undo of ${name}: ${line}`);
-  const { exitCode, said } = await client.run(asOwn(command, command.undo!, given), { signal, heard });
-  if (exitCode !== 0)
-    throw new Error(`${textOf(command.undo!, given)} exited with code ${exitCode}${said && `: ${said}`}`);
+  const { exitCode } = await client.run(asOwn(command, command.undo!, given), { signal, label: `undo of ${name}` });
+  if (exitCode !== 0) throw new Error(`${textOf(command.undo!, given)} exited with code ${exitCode}`);
 }
 
 /**
@@ -146,11 +123,9 @@ export async function checkEach(
   // A script that needs all its targets, such as both ends of a link, says the same about each of them alone.
   const differ = each.some(({ exitCode }) => exitCode !== each[0]!.exitCode);
   const answers = differ ? each : Array.from({ length: Math.max(1, targets.length) }, () => together);
-  return answers.map(({ exitCode, said, text }) => {
+  return answers.map(({ exitCode, text }) => {
     if (exitCode > 1)
-      throw new Error(
-        `its inForce check (${text}) exited with code ${exitCode}, which is neither yes (0) nor no (1)${said && `: ${said}`}`,
-      );
-    return { active: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}${said && `: ${said}`}` };
+      throw new Error(`its inForce check (${text}) exited with code ${exitCode}, which is neither yes (0) nor no (1)`);
+    return { active: exitCode === 0, says: `${text} says ${exitCode === 0 ? "yes" : "no"}` };
   });
 }

@@ -1,4 +1,3 @@
-import { quoted } from "../../../../scenarios/shell.ts";
 import { defineFault, type ActiveCheck } from "../../../kinds/index.ts";
 import { NeedsHuman } from "../../../undoing/index.ts";
 import { runUndo, textOf } from "../../custom/running/commands.ts";
@@ -16,6 +15,7 @@ import {
 import { hasHealthyVoters, labelOf, readCluster, type ClusterState } from "../chores/cluster-state.ts";
 import { memberTargets } from "../chores/targets.ts";
 import { byHandText, etcdctl } from "../../../platform/index.ts";
+import { undoByHand } from "../../custom/running/recorded-undo.ts";
 
 export default defineFault({
   name: "etcd-member-add",
@@ -54,8 +54,7 @@ export default defineFault({
   },
 
   byHand({ command }, { environment }) {
-    const { folder = ".", undo } = environment.commands?.[command] ?? {};
-    return [...(undo ? [`cd ${quoted(folder)} && ${textOf(undo, [])}`] : []), etcdctl(environment, "member", "list")];
+    return [...undoByHand(command, [], environment), etcdctl(environment, "member", "list")];
   },
 });
 

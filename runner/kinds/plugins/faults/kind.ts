@@ -67,7 +67,6 @@ export function pluginFault(
     const { world, run, clock } = context;
     const own = running(world, fault);
     const { remote } = own;
-    remote.note = context.note;
     own.listedBefore = remote.listed;
     try {
       // Loading must not count as time in which the targets were hit.
@@ -136,7 +135,10 @@ export function pluginFault(
     inject,
     async plan(spec, { world }, next) {
       const { digest } = await code();
-      const settings = running(world, spec.id).remote.secrets.sealSettings(settingsAmong(spec, kind.schema.shape));
+      const settings = running(world, spec.id).remote.secrets.sealSettings(
+        settingsAmong(spec, kind.schema.shape),
+        kind.schema,
+      );
       const plan = await next({ ...spec, ...settings });
       // It isn't known what a plugin's kill leaves of its targets.
       if (!plan.undo) return { ...plan, maySurvive: true, objections: [...plan.objections, ...endless(spec)] };

@@ -39,8 +39,6 @@ export class RemoteFault {
   readonly secrets: Secrets;
   /** What new processes load. */
   plugin: PluginFile;
-  /** Takes what the plugin prints. */
-  note: ((text: string) => void) | undefined;
   /** The ids that `targets` last returned. */
   listed: ReadonlySet<string> = new Set();
   readonly #processes: Record<Job, Map<number, Promise<PluginSession>>> = {
@@ -74,7 +72,6 @@ export class RemoteFault {
         clock: realClock,
         name: this.description.name,
         isFault: true,
-        note: (text) => this.note?.(this.secrets.text(text)),
         timeoutMs: 0,
         settings: {},
         dnsServer: undefined,

@@ -1,6 +1,8 @@
-import { pathText } from "../../../../scenarios/yaml-tree.ts";
+import type { z } from "zod";
+import { partsOf } from "../../../../scenarios/private-values.ts";
+import { pathText, type Path } from "../../../../scenarios/yaml-tree.ts";
 import { createMask, ExpectedError, masked, maskForProgram, whyNotMaskable } from "../../../core/index.ts";
-import { eachValue, isSecretKey } from "../../../environment/index.ts";
+import { eachValue, isCredential, shownSetting } from "../../../environment/index.ts";
 import type { World } from "../../../platform/index.ts";
 
 /**
@@ -23,7 +25,8 @@ export class Secrets {
 
   #keep(reference: string, value: unknown): string {
     this.values[reference] = JSON.stringify(value);
-    if (whyNotMaskable(String(value)) === undefined) this.#own.add(String(value), { of: reference });
+    for (const text of [String(value), ...partsOf(String(value))])
+      if (whyNotMaskable(text) === undefined) this.#own.add(text, { of: reference });
     return reference;
   }
 
@@ -32,15 +35,34 @@ export class Secrets {
     return this.#ofVariables.text(this.#world.mask.text(this.#own.text(text)));
   }
 
-  /** They are part of a plan's hash, which must not depend on who plans. */
-  sealSettings<T>(settings: T): T {
-    return this.seal(settings, "settings", this.#world.mask);
+  /**
+   * They are part of a plan's hash, which must not depend on who plans.
+   *
+   * @param schema that of the fault's kind; none for settings that another system checks
+   */
+  sealSettings<T>(settings: T, schema?: z.ZodType): T {
+    return this.#seal(
+      settings,
+      "settings",
+      this.#world.mask,
+      (path, value) => shownSetting(path, value, schema) !== value,
+    );
   }
 
-  seal<T>(data: T, name: string, mask: Pick<World["mask"], "text"> = this): T {
+  /** What a plugin has read from the platform stays readable, so that any machine can restore it. */
+  seal<T>(data: T, name: string): T {
+    return this.#seal(data, name, this, isCredential);
+  }
+
+  #seal<T>(
+    data: T,
+    name: string,
+    mask: Pick<World["mask"], "text">,
+    isPrivate: (path: Path, value: unknown) => boolean,
+  ): T {
     const sealed = eachValue(data, (value, path) => {
       if (typeof value !== "string" && typeof value !== "number") return value;
-      const isSecret = isSecretKey(path, value) || mask.text(String(value)) !== String(value);
+      const isSecret = isPrivate(path, value) || mask.text(String(value)) !== String(value);
       return isSecret
         ? this.#keep(`${masked}(${[name, ...(path.length > 0 ? [pathText(path)] : [])].join(".")})`, value)
         : value;

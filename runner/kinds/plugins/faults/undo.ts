@@ -50,7 +50,6 @@ async function useInjectedCode(
 }
 
 async function undoWith(remote: RemoteFault, record: UndoRecord, context: FaultContext): Promise<string> {
-  remote.note = context.note;
   try {
     // Loading must not use up the time of the check before the undo.
     await remote.start("read");
@@ -60,7 +59,6 @@ async function undoWith(remote: RemoteFault, record: UndoRecord, context: FaultC
     )!.attempt(context);
   } finally {
     await remote.end("undo");
-    remote.note = undefined;
   }
 }
 

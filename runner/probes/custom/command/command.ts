@@ -3,8 +3,9 @@ import { basename, resolve } from "node:path";
 import { z } from "zod";
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import { runsOnce } from "../../../../scenarios/once.ts";
+import { shownCommand } from "../../../../scenarios/private-values.ts";
 import { quoted } from "../../../../scenarios/shell.ts";
-import { ExpectedError, messageOf, timedOut, truncated } from "../../../core/index.ts";
+import { ExpectedError, messageOf, showOnTerminal, timedOut } from "../../../core/index.ts";
 import {
   commandFor,
   snapshotOf,
@@ -31,12 +32,13 @@ const schema = z.strictObject({
     ),
 });
 type Settings = z.output<typeof schema>;
+/** With the last lines that the check printed. */
+type Checked = CheckResult & { readonly output: readonly string[] };
 
 /** Starting a process blocks firedrill for some milliseconds. */
 const minEveryMs = 100;
 const defaultMaxConcurrent = 8;
-/** Output is kept for the first failure with each of this many reasons. */
-const maxPrinted = 120;
+/** Output is shown for the first failure with each of this many reasons. */
 const maxReasons = 5;
 /** What shells exit with for a program that isn't executable, or isn't found. */
 const notStartedCodes = [126, 127];
@@ -45,7 +47,7 @@ export default defineProbe<Settings>({
   summary: "runs a check defined in the environment file",
   isClient: true,
   description:
-    "Exit code 0 is good. A timeout is bad, and so is any other exit code except 126 and 127. The report shows the end of its output.",
+    "Exit code 0 is good. A timeout is bad, and so is any other exit code except 126 and 127. Its output is not recorded; a terminal shows the end of it when a check fails.",
   notes: [
     "Define it under `commands` in the environment file, with `use: probe`. If the command changes nothing, also give it `readOnly: true` there. Otherwise firedrill treats the probe like a fault, so it may need an approval, and may only run within the allowed hours.",
     "A command that can't be started, or exits with 126 or 127, is unknown.",
@@ -64,7 +66,7 @@ export default defineProbe<Settings>({
     },
   },
 
-  address: ({ run }, { commands }) => commands?.[run]?.run.map(quoted).join(" "),
+  address: ({ run }, { commands }) => commands?.[run] && shownCommand(commands[run].run).map(quoted).join(" "),
   sideEffect: ({ run }, { commands }) =>
     commands?.[run]?.readOnly ? undefined : `runs command ${run}, which is not marked readOnly`,
 
@@ -85,16 +87,18 @@ export default defineProbe<Settings>({
 
   async checkOnce(spec, context, signal) {
     const { client, command } = await connect(spec, context);
-    return check(client, command, spec, signal);
+    const { output, ...result } = await check(client, command, spec, signal);
+    if (result.value !== "good") show(context.name, output);
+    return result;
   },
 
   async open(spec, context) {
-    const { name, clock, timeoutMs } = context;
+    const { name } = context;
     const { client, command } = await connect(spec, context);
     const { maxConcurrent = defaultMaxConcurrent } = command;
     // Includes those that have timed out, until their processes are gone.
-    const running = new Set<Promise<CheckResult>>();
-    const outputs = outputRecorder(context);
+    const running = new Set<Promise<Checked>>();
+    const reasons = new Set<string>();
     return {
       streams: [
         {
@@ -106,26 +110,20 @@ export default defineProbe<Settings>({
                 why: `earlier checks are still running (maxConcurrent is ${maxConcurrent})`,
                 skipped: true,
               };
-            const startMs = clock.now();
             const checking = check(client, command, spec, signal);
             running.add(checking);
-            const result = await checking.finally(() => running.delete(checking));
-            const isTimeout = signal.aborted && messageOf(signal.reason) === timedOut(timeoutMs);
-            if (isTimeout) outputs.add(startMs, { ...result, value: "bad", why: timedOut(timeoutMs) });
-            else if (!signal.aborted) outputs.add(startMs, result);
-            const { output, ...answer } = result;
-            const said = output.at(-1);
-            if (!answer.why || !said) return answer;
-            // A plan has no report to show the output in.
-            if (!context.recordOutput) return { ...answer, why: `${answer.why}: ${said}` };
-            return answer.value === "bad" ? { ...answer, detail: { printed: truncated(said, maxPrinted) } } : answer;
+            const { output, ...answer } = await checking.finally(() => running.delete(checking));
+            if (answer.why !== undefined && !reasons.has(answer.why) && reasons.size < maxReasons) {
+              reasons.add(answer.why);
+              show(name, output);
+            }
+            return answer;
           },
         },
       ],
-      endBaseline: outputs.forgetReasons,
+      endBaseline: () => reasons.clear(),
       async close() {
         await Promise.all(running);
-        outputs.finish();
       },
     };
   },
@@ -162,7 +160,7 @@ async function check(
   command: CommandSettings,
   { expect }: Settings,
   signal: AbortSignal,
-): Promise<CheckResult> {
+): Promise<Checked> {
   try {
     const { exit, stdout, output } = await client.capture(invocation(command), signal);
     if (exit === "timeout") return { value: "bad", why: timedOut(command.timeout), output };
@@ -172,26 +170,13 @@ async function check(
       return { value: "unknown", why: `a program could not be started, exit code ${exit}`, output };
     if (exit !== 0) return { value: "bad", why: `exit code ${exit}`, output };
     if (expect !== undefined && stdout?.trim() !== String(expect).trim())
-      return { value: "bad", why: `its output is not ${quoted(String(expect))}`, output };
+      return { value: "bad", why: "its output is not as expected", output };
     return { value: "good", output };
   } catch (error) {
     return { value: "unknown", why: messageOf(error), output: [] };
   }
 }
 
-/** Records the first failure for each reason, and the last check, so that the journal doesn't grow with the run. */
-function outputRecorder({ recordOutput }: ProbeContext) {
-  const reasons = new Set<string>();
-  let unrecorded: [startMs: number, result: CheckResult] | undefined;
-  return {
-    add(startMs: number, result: CheckResult): void {
-      unrecorded = [startMs, result];
-      if (result.why === undefined || reasons.has(result.why) || reasons.size >= maxReasons) return;
-      reasons.add(result.why);
-      recordOutput?.(startMs, result);
-      unrecorded = undefined;
-    },
-    forgetReasons: () => reasons.clear(),
-    finish: () => unrecorded && recordOutput?.(...unrecorded),
-  };
+function show(probe: string, output: readonly string[]): void {
+  for (const line of output) showOnTerminal(`probe ${probe} printed: ${line}`);
 }

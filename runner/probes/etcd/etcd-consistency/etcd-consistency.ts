@@ -14,6 +14,7 @@ import {
   messageOf,
   seeded,
   seedFor,
+  writeRecord,
   type Answer,
   type Clock,
   type Damage,
@@ -231,7 +232,9 @@ class HistoryWriter {
 
   /** Queues the record; it is not on disk yet on return. Never throws. */
   record(record: HistoryRecord): void {
-    this.#add("why" in record ? this.#mask.data(record) : record);
+    // All other records hold only what firedrill made up, and there are thousands each second.
+    if ("why" in record) writeRecord(record, this.#mask, (safe) => this.#add(safe));
+    else this.#add(record);
   }
 
   /** @returns the number of lines and their SHA-256; undefined if a write failed, with the reason in {@link failure} */

@@ -12,6 +12,7 @@ import {
   notEvaluated,
   type Asking,
 } from "../queries/monitoring.ts";
+import { keys } from "../../../environment/index.ts";
 
 const minuteMs = 60_000;
 const dayMs = 24 * 60 * minuteMs;
@@ -20,7 +21,12 @@ const defaults = { everyMs: 10_000, timeoutMs: 10_000 };
 const schema = z.strictObject({
   monitor: z.int().min(1).optional().describe("The ID of a monitor"),
   warn: z.enum(["good", "bad"]).default("good").describe("How a monitor in the `Warn` state counts"),
-  query: z.string().min(1).optional().describe("A metrics query to compare with `is`, instead of a monitor"),
+  query: z
+    .string()
+    .min(1)
+    .optional()
+    .describe("A metrics query to compare with `is`, instead of a monitor")
+    .register(keys, { is: "plain" }),
   is: comparisonSchema.optional(),
   period: positiveDuration
     .refine((ms) => ms % 1_000 === 0, { error: "give whole seconds" })

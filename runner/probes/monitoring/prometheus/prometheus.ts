@@ -4,10 +4,16 @@ import { defineProbe } from "../../../kinds/index.ts";
 import { compared, comparisonSchema, expectedSeries, missingSeriesSchema, monitoring } from "../queries/monitoring.ts";
 import { watchAlert } from "./alert.ts";
 import { samplingOf } from "./sampling.ts";
+import { keys } from "../../../environment/index.ts";
 
 const schema = z
   .strictObject({
-    query: z.string().min(1).optional().describe("A PromQL expression, evaluated at the time of each check"),
+    query: z
+      .string()
+      .min(1)
+      .optional()
+      .describe("A PromQL expression, evaluated at the time of each check")
+      .register(keys, { is: "plain" }),
     is: comparisonSchema.optional(),
     alert: z.string().min(1).optional().describe("The name of an alerting rule, instead of a query"),
     labels: z

@@ -71,5 +71,5 @@ async function readUntil(socket: Socket, expected: string): Promise<CheckResult>
     if (reply.includes(expected)) return { value: "good" };
     if (reply.length > maxReplyLength) break;
   }
-  return { value: "bad", why: reply === "" ? "closed without a reply" : `the reply lacks ${JSON.stringify(expected)}` };
+  return { value: "bad", why: reply === "" ? "closed without a reply" : "the reply lacks the expected text" };
 }

@@ -148,7 +148,7 @@ describe("a token", () => {
       [{ tokenFile: "missing" }, /missing .*tokenFile/],
       [{ tokenCommand: ["./missing"] }, /there is no program/],
       [{ tokenCommand: ["true"] }, /gave no token/],
-      [{ tokenCommand: ["sh", "-c", "echo canary; echo locked out >&2; exit 3"] }, /exited with 3 \(locked out\)/],
+      [{ tokenCommand: ["sh", "-c", "echo canary; echo locked out >&2; exit 3"] }, /exited with 3(?! \()/],
     ] as const)
       await assert.rejects(loggedIn(settings), { message, exitCode: 4 });
   });

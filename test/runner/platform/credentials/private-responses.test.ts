@@ -49,7 +49,7 @@ describe("the response to a request with a login", () => {
   const failures: [RequestListener, expect: object, RegExp][] = [
     [account, { body: "booked" }, /the body does not contain expect.body; it was “…”$/],
     [account, { bodyMatches: "booked" }, /the body does not match expect.bodyMatches; it was “…”$/],
-    [account, { json: { iban: "none" } }, /the JSON field iban is …, expected "none"$/],
+    [account, { json: { iban: "none" } }, /the JSON field iban is …, which is not the expected text$/],
     [(_, response) => response.end(data), { json: { a: 1 } }, /the body is not JSON; it was “…”$/],
     [header(200, "server"), { headers: { server: "a" } }, /the header server is …, expected "a"$/],
     [json(503, { data }), {}, /^5xx: 503 “…”$/],

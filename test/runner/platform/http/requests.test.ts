@@ -77,10 +77,10 @@ describe("checks on responses", () => {
   const health = '{"status":"DEGRADED","db":{"status":"UP"},"all":[{"a.b":1}],"none":null,"token":"abc"}';
   for (const [json, result] of [
     [{ "db.status": "UP", "all.0.a\\.b": 1, "$.all[0].a\\.b": 1, "all.length": 1, none: null }, undefined],
-    [{ status: "UP" }, 'status is "DEGRADED", expected "UP"'],
+    [{ status: "UP" }, 'status is "DEGRADED", which is not the expected text'],
     [{ "db.lag": null }, "db.lag is missing, expected null"],
-    [{ "all.length": "1" }, 'all.length is 1, expected "1"'],
-    [{ token: "x" }, "token is ***, expected ***"],
+    [{ "all.length": "1" }, "all.length is 1, which is not the expected text"],
+    [{ token: "x" }, "token is ***, which is not the expected text"],
   ] as const) {
     it(`compare the JSON fields ${JSON.stringify(json)}`, async () =>
       assert.equal(await checked({ json }, health), result ? `wrong answer: the JSON field ${result}` : "ok"));

@@ -7,6 +7,7 @@ import { connectCommands } from "../../../../runner/platform/machines/commands.t
 import { noDestination } from "../../faults/custom/fake-commands.ts";
 import { scratchFolder } from "../../scratch.ts";
 import { eventually } from "../../../eventually.ts";
+import { onTerminal } from "../../../terminal-output.ts";
 
 describe("a local command", () => {
   const folder = realpathSync(scratchFolder());
@@ -22,20 +23,19 @@ describe("a local command", () => {
     timeoutMs: 20_000,
   });
 
-  it("gets its arguments unchanged, and reports its output and exit code", async () => {
-    const lines: string[] = [];
-    const { exitCode, said } = await client().run(
-      sh('pwd; echo "$1"; echo "\\033[31mred\\033[0m" >&2; exit 3', "a 'b' $(id)"),
-      { heard: (line) => lines.push(line) },
-    );
-    assert.equal(exitCode, 3);
-    assert.deepEqual(lines.sort(), [folder, "a 'b' $(id)", "red"].sort());
-    assert.match(said, /a 'b' \$\(id\)/);
+  it("gets its arguments unchanged, reports its exit code, and shows its output on a terminal", async () => {
+    const lines = onTerminal();
+    const ended = await client().run(sh('pwd; echo "$1"; echo "\\033[31mred\\033[0m" >&2; exit 3', "a 'b' $(id)"), {
+      label: "mine",
+    });
+    assert.deepEqual(ended, { exitCode: 3 });
+    assert.deepEqual(lines.sort(), [`mine: ${folder}`, "mine: a 'b' $(id)", "mine: red"].sort());
   });
 
   it("doesn't wait for its background processes", async () => {
-    const { said } = await client().run(sh("sleep 30 & echo $!"));
-    process.kill(Number(said));
+    let pid = "";
+    await client().run(sh("sleep 30 & echo $!"), { stdout: (text) => (pid += text) });
+    process.kill(Number(pid));
   });
 
   it("is stopped with all its children, even those that ignore the signal", async () => {
@@ -63,7 +63,7 @@ describe("a local command", () => {
   it("is killed at its timeout, and says why if it can't start", async () => {
     await assert.rejects(
       client().run({ ...sh("echo so far; sleep 30"), timeoutMs: 2_000 }),
-      /sleep 30' sh did not finish within 2 s, and was stopped; it said: so far/,
+      /sh -c '\*\*\*' '\*\*\*' did not finish within 2 s, and was stopped$/,
     );
     await assert.rejects(
       client().run({ ...sh("true"), folder: join(folder, "nowhere") }),

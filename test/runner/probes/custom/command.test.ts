@@ -4,13 +4,14 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { createMask, realClock } from "../../../../runner/core/index.ts";
 import { readEnvironment } from "../../../../runner/environment/index.ts";
-import { loadKinds, type CheckResult, type ProbeContext } from "../../../../runner/kinds/index.ts";
+import { loadKinds, type ProbeContext } from "../../../../runner/kinds/index.ts";
 import { connect } from "../../../../runner/platform/clients.ts";
 import command from "../../../../runner/probes/custom/command/command.ts";
 import { loadScenario } from "../../../../scenarios/load.ts";
 import { eventually } from "../../../eventually.ts";
 import { put, tempFolder, textAt } from "../../../scratch.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
+import { onTerminal } from "../../../terminal-output.ts";
 
 const vocabulary = await loadKinds();
 
@@ -41,9 +42,9 @@ describe("the command probe", () => {
     ["true", undefined, "good", undefined],
     ["exit 3", undefined, "bad", "exit code 3"],
     ["echo ' 0'; echo warning >&2", 0, "good", undefined],
-    ["echo 10", 0, "bad", "its output is not 0"],
-    ["echo 1; echo 0", 0, "bad", "its output is not 0"],
-    ["echo PONG >&2", "PONG", "bad", "its output is not PONG"],
+    ["echo 10", 0, "bad", "its output is not as expected"],
+    ["echo 1; echo 0", 0, "bad", "its output is not as expected"],
+    ["echo PONG >&2", "PONG", "bad", "its output is not as expected"],
     ["echo PONG; exit 1", "PONG", "bad", "exit code 1"],
     ["no-such-program", undefined, "unknown", "a program could not be started, exit code 127"],
   ] as const)
@@ -61,18 +62,19 @@ describe("the command probe", () => {
   it("gets secrets as variables, and masks them even where a line is cut", async () => {
     put(folder, "login", "canary-4711\n");
     const secrets = { LOGIN: "${file:login}" };
-    const { value, output } = await once(
-      'echo "$LOGIN"; printf "%0294d$LOGIN" 0 >&2',
-      { secrets },
-      { expect: "canary-4711" },
+    assert.equal((await once('echo "$LOGIN"', { secrets }, { expect: "canary-4711" })).value, "good");
+    const shown = onTerminal();
+    await once('echo "$LOGIN"; printf "%0294d$LOGIN" 0 >&2; false', { secrets });
+    assert.deepEqual(
+      shown,
+      ["${file:login}", `${"0".repeat(294)}\${file`].map((line) => `probe mine printed: ${line}`),
     );
-    assert.equal(value, "good");
-    assert.deepEqual(output, ["${file:login}", `${"0".repeat(294)}\${file`]);
   });
 
   it("hides a token that the script has fetched itself", async () => {
-    const { output } = await once('echo "> Authorization: Bearer own.token-$$"');
-    assert.deepEqual(output, ["> Authorization: Bearer ***"]);
+    const shown = onTerminal();
+    await once('echo "> Authorization: Bearer own.token-$$"; false');
+    assert.deepEqual(shown, ["probe mine printed: > Authorization: Bearer ***"]);
   });
 
   it("is rejected beforehand if its interpreter would find no script", async () => {
@@ -81,8 +83,9 @@ describe("the command probe", () => {
   });
 
   it("keeps only the end of a flood @linux", async () => {
-    const { output } = await once("seq 1000000");
-    assert.deepEqual([output.length, output.at(-1)], [30, "1000000"]);
+    const shown = onTerminal();
+    await once("seq 1000000; false");
+    assert.deepEqual([shown.length, shown.at(-1)], [30, "probe mine printed: 1000000"]);
   });
 
   it("is bad after its timeout, even if it then exits with 0, and its children are ended", async () => {
@@ -94,7 +97,6 @@ describe("the command probe", () => {
     assert.deepEqual(await checking, {
       value: "bad",
       why: "no answer within 1s",
-      output: ["waiting"],
     });
     await childIsGone();
   });
@@ -123,27 +125,24 @@ describe("the command probe", () => {
     await childIsGone();
   });
 
-  it("gives the last line of each failed check, so that its errors can be counted", async () => {
+  it("answers with the exit code of a failed check, and not with its output", async () => {
     const context = await contextFor("echo connecting; echo database is locked >&2; exit 1");
-    const probe = await command.open(spec, { ...context, recordOutput() {} });
+    const probe = await command.open(spec, context);
     const answer = await probe.streams[0]!.check(never);
     await probe.close();
-    assert.deepEqual(answer, { value: "bad", why: "exit code 1", detail: { printed: "database is locked" } });
+    assert.deepEqual(answer, { value: "bad", why: "exit code 1" });
   });
 
-  it("records the output of the first failure for each reason, and of the last check", async () => {
-    const recorded: CheckResult[] = [];
+  it("shows the output of the first failure for each reason on a terminal", async () => {
+    const shown = onTerminal();
     const context = await contextFor("read n code < next; echo $n; exit $code");
-    const probe = await command.open(spec, { ...context, recordOutput: (_ms, one) => void recorded.push(one) });
+    const probe = await command.open(spec, context);
     for (const [n, code] of [0, 1, 1, 2, 1, 0, 0].entries()) {
       put(folder, "next", `${n} ${code}\n`);
       await probe.streams[0]!.check(never);
     }
     await probe.close();
-    assert.deepEqual(
-      recorded.flatMap(({ output }) => output),
-      ["1", "3", "6"],
-    );
+    assert.deepEqual(shown, ["probe mine printed: 1", "probe mine printed: 3"]);
   });
 
   it("runs a script as it was when the environment was read", async () => {
