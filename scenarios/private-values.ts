@@ -77,7 +77,7 @@ const nameOption =
   /^--(?:cluster|container|context|filename|host|instance-ids?|kubeconfig|name|namespace|port|profile|region|replicas|selector|timeout|zone)$/;
 /** What scripts are told to do, and the ids and addresses of machines. */
 const ordinary =
-  /^(?:on|off|up|down|start|stop|restart|status|check|pause|resume|enable|disable|add|remove|undo|true|false|yes|no|i-[\da-f]{1,17}|\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?)$/;
+  /^(?:is-)?(?:on|off|up|down|start|stop|restart|status|check|pause|resume|enable|disable|add|remove|undo|true|false|yes|no|i-[\da-f]{1,17}|\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?)$/;
 const script = /^[\w./-]+\.(?:(?:ba|z)?sh|py|rb|pl|[cm]?[jt]s|ya?ml|json|sql)$/;
 const isPath = (word: string): boolean => /^\.{0,2}\/[\w./-]*$/.test(word) && keysIn(word).length === 0;
 

@@ -16,6 +16,7 @@ const others: Readonly<Record<string, readonly [calls: number, why: string]>> = 
   "runner/platform/store.ts": [1, "a store's transport"],
   "runner/platform/swap-file.ts": [1, "the transport of stores and locks"],
   "runner/recovery/lock/object-store.ts": [4, "a lock's transport"],
+  "runner/recovery/lock/take-places.ts": [1, "hands a record that was written to each of the locks"],
   "runner/history/store/run-store.ts": [3, "uploads records that were written, and their summaries"],
   "runner/recovery/started-runs.ts": [2, "uploads a journal, which has to keep its hashes"],
   "runner/recovery/run-copy.ts": [3, "copies of a journal, and where they came from"],
