@@ -37,6 +37,7 @@ async function startApi(trouble: "401s meanwhile" | "401s for good" | "issuer do
     service.environment({
       credentials: { [api.url]: Object.keys(login).length > 0 ? { allow: ["* /**"], ...login } : {} },
       machines: [{ name: "m1" }],
+      optIn: { tags: { drills: "allowed" } },
       reach: { local: {} },
       observers: { node: process.execPath },
     });
