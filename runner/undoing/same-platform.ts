@@ -8,7 +8,7 @@ export interface Aim {
   readonly world: World;
   /** What a human must do, if the platform is proven not to be the fault's. */
   otherPlatform(): Promise<string | undefined>;
-  /** Follows the message of a failed undo whose programs had no login. */
+  /** Follows the message of a failed undo: which login its programs lacked, or which one a human has to choose. */
   explainFailure(): Promise<string>;
 }
 
@@ -25,8 +25,15 @@ export async function aimUndo({ platforms, destination }: Undo, own: World, cloc
         : `the undo was not run, because it would have gone to another platform: ${[...new Set(reasons)].join("; ")}. Then run ${advice("recover")}`;
     },
     async explainFailure() {
-      const withheld = destination ? await (await world.programs()).withheld() : [];
-      return withheld.length === 0 ? "" : `; it may lack a login: ${withheld.join("; ")}`;
+      if (!destination) return "";
+      const withheld = await (await world.programs()).withheld();
+      if (withheld.length > 0) return `; it may lack a login: ${withheld.join("; ")}`;
+      const { kubernetes, aws } = destination;
+      const account = own.environment.aws?.accountId ?? aws?.owner.match(/^\d{12}$/)?.[0];
+      const places = [kubernetes && `context ${kubernetes.context}`, account && `AWS account ${account}`].filter(
+        Boolean,
+      );
+      return places.length === 0 ? "" : `; it ran with ${places.join(" and ")}, so switch your shell there first`;
     },
   };
 }

@@ -36,6 +36,7 @@ import type { Operation, OperationResult, Session, Settings } from "./session.ts
 const loadTimeoutMs = 20_000;
 const closeTimeoutMs = 1000;
 const maxBlockedMs = 5000;
+const refreshEveryMs = 5000;
 const maxOutputLength = 4096;
 const maxOutputLines = 20;
 const cancelled = { value: "unknown", why: "cancelled" };
@@ -128,6 +129,7 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   let pong: PromiseWithResolvers<void> | undefined;
   let [lastId, hasExited] = [0, false];
   let lastServices: Services;
+  let refreshedMs = clock.now();
 
   const kill = (): void => killGroup(hasExited ? undefined : child.pid);
   const fail = (why: string): void => {
@@ -196,7 +198,11 @@ export async function startPlugin(plugin: PluginFile, input: PluginInput): Promi
   if (input.isFault) for (const handle of [child, child.channel, ...(outputs as Socket[])]) handle?.unref();
 
   const request: PluginSession["request"] = async (signal, services, operation) => {
-    await login?.refresh();
+    // Reading files before each check of a probe would add to the latency that it measures.
+    if (input.isFault || clock.now() - refreshedMs >= refreshEveryMs) {
+      refreshedMs = clock.now();
+      await login?.refresh();
+    }
     if (state === "ended") throw failure;
     if (signal.aborted) return cancelled;
     const [id, result] = [++lastId, Promise.withResolvers<object>()];

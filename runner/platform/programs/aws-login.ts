@@ -1,5 +1,6 @@
 // A program's AWS files are the user's, with today's keys, as long as each profile stays with its account.
 import { homedir } from "node:os";
+import { isDeepStrictEqual } from "node:util";
 import { textOrEmpty } from "../../../scenarios/read-file.ts";
 import { hashOf } from "../../core/index.ts";
 import { lacking, type Environment } from "../../environment/index.ts";
@@ -68,23 +69,26 @@ function loginOf(variables: Variables, profiles: ReadonlyMap<string, Profile>): 
   };
 }
 
-/** @returns the profiles, and the config file's other sections, such as `sso-session` */
-async function readProfiles(variables: Variables): Promise<{ profiles: Map<string, Profile>; rest: string }> {
-  const read = async (variable: string, usual: string): Promise<string[]> => {
-    const path = (variables[variable] || usual).replace(/^~(?=\/)/, variables["HOME"] || homedir());
-    return (await textOrEmpty(path, limitBytes)).split(/^(?=[ \t]*\[)/m).filter(Boolean);
-  };
-  const [config, credentials] = await Promise.all([
+type Texts = readonly [config: string, credentials: string];
+
+function readFiles(variables: Variables): Promise<Texts> {
+  const read = (variable: string, usual: string): Promise<string> =>
+    textOrEmpty((variables[variable] || usual).replace(/^~(?=\/)/, variables["HOME"] || homedir()), limitBytes);
+  return Promise.all([
     read("AWS_CONFIG_FILE", "~/.aws/config"),
     read("AWS_SHARED_CREDENTIALS_FILE", "~/.aws/credentials"),
   ]);
+}
+
+/** @returns the profiles, and the config file's other sections, such as `sso-session` */
+function profilesIn([config, credentials]: Texts): { profiles: Map<string, Profile>; rest: string } {
   const profiles = new Map<string, Profile>();
   let rest = "";
-  for (const [file, sections] of [
+  for (const [file, whole] of [
     ["config", config],
     ["credentials", credentials],
   ] as const)
-    for (const section of sections) {
+    for (const section of whole.split(/^(?=[ \t]*\[)/m).filter(Boolean)) {
       const text = `${section.trimEnd()}\n`;
       const [found] = (file === "config" ? parseAwsFiles(text, "") : parseAwsFiles("", text)).profile;
       if (!found && file === "config") rest += text;
@@ -97,7 +101,7 @@ async function readProfiles(variables: Variables): Promise<{ profiles: Map<strin
 
 /** The AWS part of a run's start, for these variables. */
 export async function awsAtStart(variables: Variables) {
-  const { profiles } = await readProfiles(variables);
+  const { profiles } = profilesIn(await readFiles(variables));
   return {
     login: loginOf(variables, profiles),
     awsVariables: only(variables, choosesLogin),
@@ -131,8 +135,8 @@ type Accepts = (name: string, profile: Profile, kept: Profile | undefined) => bo
 function followProfiles(shell: Variables, changes: Variables, accepts: Accepts) {
   const variables = { ...shell, ...changes };
   const kept = new Map<string, Profile>();
-  return async (): Promise<Pinned & { readonly login: Login }> => {
-    const { profiles, rest } = await readProfiles(variables);
+  async function pin(texts: Texts): Promise<Pinned & { readonly login: Login }> {
+    const { profiles, rest } = profilesIn(texts);
     for (const [name, profile] of profiles) if (await accepts(name, profile, kept.get(name))) kept.set(name, profile);
     const joined = (file: "config" | "credentials"): string => [...kept.values()].map((one) => one[file]).join("");
     const login = loginOf(variables, kept);
@@ -146,6 +150,13 @@ function followProfiles(shell: Variables, changes: Variables, accepts: Accepts) 
       variables: changes,
       isUnchanged: pinned === live,
     };
+  }
+
+  let last: { readonly texts: Texts; readonly pinned: ReturnType<typeof pin> } | undefined;
+  return async (): ReturnType<typeof pin> => {
+    const texts = await readFiles(variables);
+    if (!last || !isDeepStrictEqual(last.texts, texts)) last = { texts, pinned: pin(texts) };
+    return last.pinned;
   };
 }
 

@@ -110,8 +110,7 @@ export function pinKubeconfig({ sources, wanted, places, named, snapshot }: PinI
   const keep = (name: string, found: Context, { namespace }: ClusterPlace): void =>
     void kept.set(name, { ...found, context: { ...found.context, namespace } });
 
-  return async (): Promise<Pinned> => {
-    const all = await Promise.all(readers.map((read) => read()));
+  async function pin(all: readonly (Contexts | undefined)[]): Promise<Pinned> {
     const [live] = all;
     for (const [name, found] of all.toReversed().flatMap((one) => [...(one?.contexts ?? [])])) {
       const expected = name === wanted?.context ? wanted : Object.hasOwn(places, name) ? places[name]! : found.place;
@@ -141,6 +140,15 @@ export function pinKubeconfig({ sources, wanted, places, named, snapshot }: PinI
           ? `the run began with context ${wanted.context} for the cluster at ${wanted.server}, and ${sources.join(" and ")} now ${sources.length > 1 ? "have" : "has"} no such context for that cluster`
           : undefined,
     };
+  }
+
+  // A probe may start many programs a second, and writing a large kubeconfig would delay the other probes.
+  let last: { readonly all: readonly (Contexts | undefined)[]; readonly pinned: Pinned } | undefined;
+  return async () => {
+    const all = await Promise.all(readers.map((read) => read()));
+    if (!last || last.pinned.withheld || last.all.some((one, index) => one !== all[index]))
+      last = { all, pinned: await pin(all) };
+    return last.pinned;
   };
 }
 
