@@ -63,6 +63,8 @@ describe("the default lock, on a real cluster", function () {
     const kubernetes = { kubeconfig: server.kubeconfig, context: "local", clusterUid: "another" };
     await assert.rejects(addHold(lockOf({ kubernetes }).hold, incident), /but the environment file names another/);
     assert.equal(await lockOf(files.cluster).hold.read(), undefined);
+    const etcd = { endpoints: server.etcd.endpoints, clusterId: "cafe" };
+    await assert.rejects(addHold(lockOf({ etcd }).hold, incident), /but the environment file names cafe/);
   });
 
   it("stays with a run when etcd loses its key, as in a restore", async () => {

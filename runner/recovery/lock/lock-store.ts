@@ -89,7 +89,14 @@ function sharedPlaces(environment: Environment, world: Reach, clock: Clock): Loc
   const cluster = verifiedCluster(environment, world);
   const objects = [
     ...(hasLockInEtcd(environment)
-      ? [objectLockStore(etcdObjectStore(world.etcd), `etcd-${etcd!.clusterId}`, clock, platformDeadlineMs)]
+      ? [
+          objectLockStore(
+            etcdObjectStore(environment, world.etcd),
+            `etcd-${etcd!.clusterId}`,
+            clock,
+            platformDeadlineMs,
+          ),
+        ]
       : []),
     ...(lockHost(environment) ? [objectLockStore(withRemedy(world.stores.lockHost!), lockOfHost, clock)] : []),
   ];
