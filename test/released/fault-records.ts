@@ -47,7 +47,14 @@ export async function recordFault([kind, spec, commands]: Case) {
   return { one, plan, untouched, recorded, state: () => restorableState(aws, fault) };
 }
 
+/** A command's mark now also says where the command went. */
+function asReleased(mark: object): object {
+  return JSON.parse(JSON.stringify(mark).replace(String.raw`,\"programDestination\":{}`, "")) as object;
+}
+
 function marksIn(value: unknown): object[] {
   if (typeof value !== "object" || value === null) return [];
-  return "firedrill:run" in value || "firedrill.dev/run" in value ? [value] : Object.values(value).flatMap(marksIn);
+  return "firedrill:run" in value || "firedrill.dev/run" in value
+    ? [asReleased(value)]
+    : Object.values(value).flatMap(marksIn);
 }
