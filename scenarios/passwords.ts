@@ -29,3 +29,17 @@ export function isSecretName(name: string): boolean {
     name,
   );
 }
+
+/** An empty text, or one that firedrill fills in, such as `{{uuid}}`. */
+export const placeholder = /^(?:\{\{?\w+\}?\})?$/;
+
+/** A URL or a path without its login, the values of its query, and its fragment. Any other text is unchanged. */
+export function shownUrl(text: string): string {
+  const [, start, query = "", fragment] = /^((?:[a-z][\w+.:-]*:\/\/|\/)[^?#]*)(?:\?([^#]*))?(#.+)?$/is.exec(text) ?? [];
+  if (start === undefined) return text;
+  const shownQuery = query.replaceAll(/(?<=^|&)([^&=]*=)?([^&]*)/g, (all, name: string | undefined, value: string) =>
+    placeholder.test(value) ? all : `${name ?? ""}***`,
+  );
+  const address = start.replace(/(?<=:\/\/)[^/]*@/, "***@");
+  return `${address}${text.startsWith(`${start}?`) ? `?${shownQuery}` : ""}${fragment ? "#***" : ""}`;
+}

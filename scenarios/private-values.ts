@@ -3,6 +3,7 @@
  * harmless: names, paths, numbers, and the words that a schema offers. Everything else is private.
  */
 import { isSecretHeader, keysIn } from "./headers.ts";
+import { placeholder, shownUrl } from "./passwords.ts";
 import type { Path } from "./yaml-tree.ts";
 
 const masked = "***";
@@ -24,7 +25,6 @@ const contentKeys = /^(?:expect|refusal|body|json|payload|data|env|params|querie
 
 /** Such as `200ms`, `>= 3`, `50%` or `256MiB`. Many digits in a row may be a PIN. */
 const quantity = /^(?:[<>=!]=? *)?-?\d{1,5}(?:\.\d+)?(?: ?[a-z%]{1,4}(?:\/[a-z]{1,3})?)?$/i;
-const placeholder = /^(?:\{\{?\w+\}?\})?$/;
 
 /** The name of the header that a setting belongs to. It is empty for a plugin's headers that are not a mapping. */
 export function headerOf(setting: Path): string | undefined {
@@ -47,17 +47,6 @@ export function shownText(setting: Path, text: string): string {
   const key = keys.at(-1) ?? "";
   const isName = [key, key.replace(/e?s$/, ""), key.replace(/s$/, "")].some((one) => nameKeys.has(one.toLowerCase()));
   return isName || nameMaps.test(key) || /[a-z](?:Name|Url|Path|Arn)s?$/.test(key) ? shownUrl(text) : masked;
-}
-
-/** A URL or a path without its login, the values of its query, and its fragment. Any other text is unchanged. */
-export function shownUrl(text: string): string {
-  const [, start, query = "", fragment] = /^((?:[a-z][\w+.:-]*:\/\/|\/)[^?#]*)(?:\?([^#]*))?(#.+)?$/is.exec(text) ?? [];
-  if (start === undefined) return text;
-  const shownQuery = query.replaceAll(/(?<=^|&)([^&=]*=)?([^&]*)/g, (all, name: string | undefined, value: string) =>
-    placeholder.test(value) ? all : `${name ?? ""}${masked}`,
-  );
-  const address = start.replace(/(?<=:\/\/)[^/]*@/, `${masked}@`);
-  return `${address}${text.startsWith(`${start}?`) ? `?${shownQuery}` : ""}${fragment ? `#${masked}` : ""}`;
 }
 
 /** The values in a URL's query, a JSON document or a form, each of which a server may echo by itself. */

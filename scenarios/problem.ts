@@ -1,5 +1,5 @@
 import type { z } from "zod";
-import { withoutPasswords } from "./passwords.ts";
+import { withoutPasswords, shownUrl } from "./passwords.ts";
 import { isMapping, oddSpaceIn, pathText, type Finding, type Path, type Report, type YamlTree } from "./yaml-tree.ts";
 import { otherKindIn } from "./file-kinds.ts";
 import { suggest } from "./nearest.ts";
@@ -205,6 +205,6 @@ export function describe(value: unknown): string {
   }
   if (typeof value !== "string") return `${value as number | boolean}`;
   // Mask before truncating: half a URL wouldn't be recognised as one.
-  const shown = withoutPasswords(value);
+  const shown = withoutPasswords(value.includes("?") ? shownUrl(value) : value);
   return JSON.stringify(shown.length > 60 ? `${shown.slice(0, 59)}…` : shown) + oddSpaceIn(value);
 }

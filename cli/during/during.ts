@@ -26,7 +26,7 @@ import { environmentFor, inPlaceOfFaults, scenarioFor, shownProbe, type Discover
 import { servicesToWatch } from "./services.ts";
 import { explainWaiting } from "./waiting.ts";
 import { withVerifiedWorld } from "../platform/inspect.ts";
-import { shownUrl } from "../../scenarios/private-values.ts";
+import { shownUrl } from "../../scenarios/passwords.ts";
 
 /** @returns the SLOs' exit code; if they held and the command failed, {@link exitCodes.commandFailed} */
 export async function duringCommand(words: readonly string[], options: WatchOptions): Promise<number> {

@@ -14,7 +14,7 @@ import { parseService, serviceSchema } from "../../scenarios/service.ts";
 import { longestMs } from "./followed-command.ts";
 import { rateForEach } from "./services.ts";
 import { isMapping } from "../../scenarios/yaml-tree.ts";
-import { shownUrl } from "../../scenarios/private-values.ts";
+import { shownUrl } from "../../scenarios/passwords.ts";
 
 export type Work = { readonly command: string } | { readonly forMs: number };
 

@@ -1,5 +1,4 @@
-import { isSecretName, withoutPasswords } from "../../scenarios/passwords.ts";
-import { shownUrl } from "../../scenarios/private-values.ts";
+import { isSecretName, withoutPasswords, shownUrl } from "../../scenarios/passwords.ts";
 import { ExpectedError } from "./errors.ts";
 
 export const masked = "***";

@@ -5,8 +5,8 @@
 import { z } from "zod";
 import { isSecretHeader, keysIn, maskHeaderList } from "../../scenarios/headers.ts";
 import { reference } from "../../scenarios/parameters.ts";
-import { isSecretName } from "../../scenarios/passwords.ts";
-import { hasPrivateArguments, headerOf, partsOf, shownText, shownUrl } from "../../scenarios/private-values.ts";
+import { isSecretName, shownUrl } from "../../scenarios/passwords.ts";
+import { hasPrivateArguments, headerOf, partsOf, shownText } from "../../scenarios/private-values.ts";
 import { kindNamed, type Parameter, type Scenario, type Vocabulary } from "../../scenarios/schema.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import { requestSchema } from "../../scenarios/traffic.ts";

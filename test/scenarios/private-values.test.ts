@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { partsOf, shownCommand, shownText, shownUrl } from "../../scenarios/private-values.ts";
+import { shownUrl } from "../../scenarios/passwords.ts";
+import { partsOf, shownCommand, shownText } from "../../scenarios/private-values.ts";
 
 describe("what records may have", () => {
   for (const [url, shown] of [

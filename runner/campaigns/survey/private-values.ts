@@ -1,5 +1,6 @@
 import { isSecretHeader, maskHeaderList } from "../../../scenarios/headers.ts";
-import { shownText, shownUrl } from "../../../scenarios/private-values.ts";
+import { shownUrl } from "../../../scenarios/passwords.ts";
+import { shownText } from "../../../scenarios/private-values.ts";
 import { masked } from "../../core/index.ts";
 import { eachValue } from "../../environment/index.ts";
 

@@ -5,7 +5,7 @@
 import type { UndoRecord } from "../../core/index.ts";
 import { undoDigest, type Environment } from "../../environment/index.ts";
 import type { Fault } from "../fault.ts";
-import { shownUrl } from "../../../scenarios/private-values.ts";
+import { shownUrl } from "../../../scenarios/passwords.ts";
 
 type Values = Readonly<Record<string, unknown>>;
 

@@ -2,7 +2,7 @@
 import { z } from "zod";
 import { maskHeaderList } from "../../../../scenarios/headers.ts";
 import { meant, suggest, suggestOne } from "../../../../scenarios/nearest.ts";
-import { isSecretName } from "../../../../scenarios/passwords.ts";
+import { isSecretName, shownUrl } from "../../../../scenarios/passwords.ts";
 import { parseHeaders, requestShape } from "../../../../scenarios/traffic.ts";
 import { percentage, positiveDuration, rate } from "../../../../scenarios/values.ts";
 import { ExpectedError, type Labels } from "../../../core/index.ts";
@@ -10,7 +10,6 @@ import { ownershipTagKeys } from "../../../undoing/index.ts";
 import { parseList } from "../dependencies/list.ts";
 import { failuresOf } from "../result.ts";
 import { misplacedExempt, type Place } from "./exemptions.ts";
-import { shownUrl } from "../../../../scenarios/private-values.ts";
 
 const failures = [...new Set(Object.values(failuresOf).flat())];
 const exemptions = ["all", "none", "dependencies", "starting-without", ...failures, "zone-outage", "surge"];
