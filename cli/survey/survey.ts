@@ -9,7 +9,8 @@ import {
   type RunChecks,
   type SurveyPlan,
 } from "../../runner/campaigns/index.ts";
-import { exitCodes, ExpectedError, realClock, Refused } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, hideQuery, realClock, Refused } from "../../runner/core/index.ts";
+import { eachValue } from "../../runner/environment/index.ts";
 import { runId } from "../../runner/journal/index.ts";
 import { protectionRefusals, requireVerifiedTls } from "../../runner/planning/index.ts";
 import type { World } from "../../runner/platform/index.ts";
@@ -23,7 +24,7 @@ import { chooseEnvironment, ownLab } from "../platform/environment-file.ts";
 import { inOwnLab } from "../platform/own-lab.ts";
 import { styleFor } from "../results/judged-run.ts";
 import { optionWords, shellWords, timeBudgetMs } from "../terminal/arguments.ts";
-import { print, printJson, warn } from "../terminal/output.ts";
+import { mask, print, printJson, warn } from "../terminal/output.ts";
 import { findCheckpoint } from "./checkpoint.ts";
 import { platformObstacles, runChecks } from "./obstacles.ts";
 import { withPins } from "./pins.ts";
@@ -88,7 +89,7 @@ async function planFor(
   signal?: AbortSignal,
 ): Promise<SurveyPlan> {
   const { namespace, only, includeOutages, dependencies } = options;
-  return planSurvey(world, {
+  const plan = await planSurvey(world, {
     clock: realClock,
     signal,
     namespaces: ownLab() ? [(await import("../../lab/index.ts")).demoNamespace] : namespace,
@@ -99,6 +100,9 @@ async function planFor(
     check: checks && cellCheck(world, checks),
     isForSuite: options.save !== undefined,
   }).catch((error: unknown) => withHowToGrant(error, world.environment));
+  // Many lines of a survey name its requests.
+  eachValue(plan, (value, path) => /^(?:path|url)$/.test(String(path.at(-1))) && hideQuery(String(value), mask));
+  return plan;
 }
 
 async function showPlan(plan: SurveyPlan, options: CommandOptions): Promise<number> {

@@ -19,7 +19,7 @@ const pods = ["a", "b", "c"].map((letter, index) => ({
   },
 }));
 
-const objects: Readonly<Record<string, readonly { metadata: { name: string }; spec?: object; status?: object }[]>> = {
+const objects: Readonly<Record<string, readonly { metadata: { name: string }; [key: string]: unknown }[]>> = {
   namespaces: ["kube-system", "shop"].map((name) => ({ metadata: named(name, { namespace: undefined }) })),
   nodes: pods.map(({ spec }) => ({
     metadata: named(spec.nodeName, { namespace: undefined }),
@@ -38,6 +38,18 @@ const objects: Readonly<Record<string, readonly { metadata: { name: string }; sp
       status: { observedGeneration: 1, replicas: 3, updatedReplicas: 3, readyReplicas: 3, availableReplicas: 3 },
     },
   ],
+  endpointslices: [
+    {
+      metadata: named("web", { labels: { "kubernetes.io/service-name": "web" } }),
+      addressType: "IPv4",
+      ports: [{ name: "http", port: 8080 }],
+      endpoints: pods.map(({ metadata: { name, namespace, uid }, status }) => ({
+        addresses: [status.podIP],
+        conditions: { ready: true },
+        targetRef: { kind: "Pod", namespace, name, uid },
+      })),
+    },
+  ],
   services: [
     {
       metadata: named("web"),
@@ -45,7 +57,7 @@ const objects: Readonly<Record<string, readonly { metadata: { name: string }; sp
         type: "ClusterIP",
         clusterIP: "127.3.0.1",
         selector: labels,
-        ports: [{ name: "http", port: 8080, targetPort: 8080 }],
+        ports: [{ name: "http", port: 8080, targetPort: 8080, protocol: "TCP" }],
       },
     },
   ],
