@@ -143,7 +143,9 @@ describe("configuration that is edited", function () {
       const shell = (code: string): string[] => ["sh", "-c", `t=$(cat target.txt); ${code}`];
       const run = shell("echo $t >> hits; touch $t; until [ -e go ]; do sleep 0.05; done");
       service.environment({
-        commands: { down: { run, undo: shell("echo $t >> undone; rm -f $t"), inForce: shell("test -e $t") } },
+        commands: {
+          down: { ...downCommand, run, undo: shell("echo $t >> undone; rm -f $t"), inForce: shell("test -e $t") },
+        },
       });
       checkOut("down");
       const running = service.start(["run", "long.json", "--yes", "--no-watchdog", ...env]);
