@@ -25,6 +25,7 @@ const contentKeys = /^(?:expect|refusal|body|json|payload|data|env|params|querie
 
 /** Such as `200ms`, `>= 3`, `50%` or `256MiB`. Many digits in a row may be a PIN. */
 const quantity = /^(?:[<>=!]=? *)?-?\d{1,5}(?:\.\d+)?(?: ?[a-z%]{1,4}(?:\/[a-z]{1,3})?)?$/i;
+const address = /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?$/;
 
 /** The name of the header that a setting belongs to. It is empty for a plugin's headers that are not a mapping. */
 export function headerOf(setting: Path): string | undefined {
@@ -40,7 +41,7 @@ export function headerOf(setting: Path): string | undefined {
 export function shownText(setting: Path, text: string): string {
   const header = headerOf(setting);
   if (header !== undefined) return isSecretHeader(header, text) ? masked : text;
-  if (placeholder.test(text) || quantity.test(text)) return text;
+  if (placeholder.test(text) || quantity.test(text) || address.test(text)) return text;
   const keys = setting.filter((key) => typeof key === "string");
   if (keys.some((key) => contentKeys.test(key))) return masked;
   if (keys.slice(0, -1).some((key) => nameMaps.test(key))) return text;
@@ -64,9 +65,9 @@ const takeSubcommand =
 /** Options whose value is a name or a path. Single letters mean something else to each program. */
 const nameOption =
   /^--(?:cluster|container|context|filename|host|instance-ids?|kubeconfig|name|namespace|port|profile|region|replicas|selector|timeout|zone)$/;
-/** What scripts are told to do, and the ids and addresses of machines. */
+/** What scripts are told to do, and the ids of instances. */
 const ordinary =
-  /^(?:is-)?(?:on|off|up|down|start|stop|restart|status|check|pause|resume|enable|disable|add|remove|undo|true|false|yes|no|i-[\da-f]{1,17}|\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?)$/;
+  /^(?:is-)?(?:on|off|up|down|start|stop|restart|status|check|pause|resume|enable|disable|add|remove|undo|true|false|yes|no|i-[\da-f]{1,17})$/;
 const script = /^[\w./-]+\.(?:(?:ba|z)?sh|py|rb|pl|[cm]?[jt]s|ya?ml|json|sql)$/;
 const isPath = (word: string): boolean => /^\.{0,2}\/[\w./-]*$/.test(word) && keysIn(word).length === 0;
 
@@ -88,7 +89,7 @@ export function shownCommand([program = "", ...args]: readonly string[]): string
     // An option that isn't known may take a password, which can look like anything.
     if (isName || takeNames.test(name) || /^\d{0,3}(?:\.\d{1,3})?[smh]?$/.test(word)) return word;
     const isObject = isKubectl && option === "" && /^[a-z.]+\/[a-z][a-z\d.-]*$/.test(word);
-    return isObject || ordinary.test(word) || isPath(word) || script.test(word) ? word : masked;
+    return isObject || ordinary.test(word) || address.test(word) || isPath(word) || script.test(word) ? word : masked;
   };
   const shown = args.map((word, index) => {
     const [, option, value] = /^(--[a-z][a-z\d-]*|-[a-z]|--)(?:=(.*))?$/is.exec(word) ?? [];

@@ -13,7 +13,7 @@ import { requestSchema } from "../../scenarios/traffic.ts";
 import { isMapping, pathText, type Path } from "../../scenarios/yaml-tree.ts";
 import { ExpectedError, hideQuery, masked, slowHashOf, whyNotMaskable, type Mask } from "../core/index.ts";
 import { keyAt, maskedNames } from "./declared.ts";
-import { eachValue } from "./environment-values.ts";
+import { eachValue, partAt } from "./environment-values.ts";
 import type { Environment } from "./environment.ts";
 import { keyTree, takesAnyText, type Key } from "./keys.ts";
 import { invocationsOf } from "./recorded-files.ts";
@@ -94,7 +94,7 @@ function mapPrivate<T>(drill: T, kinds: Vocabulary | undefined, change: (found: 
     const depth = partDepth(own);
     if (depth === 0) return value;
     const setting = own.slice(depth);
-    const part = path.slice(0, path.length - setting.length).reduce((one: any, key) => one[key], drill);
+    const part = partAt(drill, path.slice(0, path.length - setting.length)) as { kind?: unknown } | undefined;
     const schema =
       own[0] === "load"
         ? own[2] === "endpoints"
@@ -109,7 +109,6 @@ function mapPrivate<T>(drill: T, kinds: Vocabulary | undefined, change: (found: 
 
 /** A parameter is as private as the places that it is put into. */
 function shownParameters(scenario: Scenario, kinds: Vocabulary | undefined): Record<string, Parameter> {
-  const { parameters = {} } = scenario;
   const shownAt = new Map<string, string>();
   mapPrivate(scenario, kinds, ({ path, shown }) => void shownAt.set(pathText(path), shown));
   const shownValue = (name: string, { value, usedAt }: Parameter): Parameter["value"] => {
@@ -126,7 +125,7 @@ function shownParameters(scenario: Scenario, kinds: Vocabulary | undefined): Rec
     return kinds && typeof value === "string" ? shownUrl(value) : value;
   };
   return Object.fromEntries(
-    Object.entries(parameters).map(([name, one]) => [name, { ...one, value: shownValue(name, one) }]),
+    Object.entries(scenario.parameters ?? {}).map(([name, one]) => [name, { ...one, value: shownValue(name, one) }]),
   );
 }
 
@@ -151,7 +150,7 @@ export function recordedDrill(scenario: Scenario, kinds: Vocabulary): Scenario {
   const counted = found.filter(({ setting, value }) => !isCredential(setting, value));
   for (const own of Map.groupBy(counted, ({ path }) => pathText(path.slice(0, partDepth(path)))).values()) {
     const { path } = own[0]!;
-    const part = path.slice(0, partDepth(path)).reduce((one: any, key) => one[key], recorded);
+    const part = partAt(recorded, path.slice(0, partDepth(path))) as { privateDigest?: string };
     const values = Object.fromEntries(own.map(({ setting, value }) => [pathText(setting), value]));
     // Eight digits tell two values apart, and fit too many to confirm a guess among billions.
     part.privateDigest = slowHashOf(values).slice(0, 8);

@@ -229,7 +229,7 @@ export function maskSecrets(environment: Environment): Environment {
     const key = keyAt(path);
     const { declared } = key;
     if (declared.is === "command" && typeof path.at(-1) === "number") {
-      const words = path.slice(0, -1).reduce((one: any, step) => one[step], environment) as string[];
+      const words = partAt(environment, path.slice(0, -1)) as string[];
       return shownCommand(words)[Number(path.at(-1))];
     }
     const isFreeText = declared.is === "plain" && !declared.orSecret && !declared.identifies && takesAnyText(key);
@@ -260,4 +260,9 @@ export function eachValue(data: unknown, change: (value: unknown, path: Path) =>
       Object.entries(data).map(([key, value]) => [key, eachValue(value, change, [...path, key])]),
     );
   return change(data, path);
+}
+
+/** The list, mapping or value at a path that the data is known to have. */
+export function partAt(data: unknown, path: Path): unknown {
+  return path.reduce((part, step) => (part as Record<string, unknown>)[step], data);
 }

@@ -30,14 +30,12 @@ const commands = new Set(["run", "undo", "inForce", "tokenCommand"]);
 
 /** The places of a schema that take any text, and are not known to be harmless. A new key is one of them. */
 export async function privatePlaces(schema: string): Promise<Place[]> {
-  return (await placesIn(schema)).filter(({ key, kind, isFreeText }) => {
+  return (await placesIn(schema)).filter(({ key, isFreeText }) => {
     const name = key
       .replaceAll(/\[]|\.some/g, "")
       .split(".")
       .at(-1)!;
-    // Not a kind: what a name server answers is the platform's addresses.
-    const isAddress = kind === "dns" && name === "expect";
-    return isFreeText && !harmless.has(name) && !commands.has(name) && !isAddress;
+    return isFreeText && !harmless.has(name) && !commands.has(name);
   });
 }
 
@@ -55,7 +53,7 @@ function planted(part: object, places: readonly Place[], at: string, kind?: stri
     at
       .split(".")
       .slice(1)
-      .reduce((one: any, key) => one[key], file);
+      .reduce((one, key) => (one as Record<string, unknown>)[key], file);
   return own.reduce((all, { file }) => merged(all, below(file(secret))) as object, part);
 }
 

@@ -1,7 +1,6 @@
 import { getServers, Resolver } from "node:dns/promises";
 import { isIP, isIPv6, SocketAddress } from "node:net";
 import { defineProbe, hostPort, splitHostPort, z } from "../../../kinds/plugin.ts";
-import { keys } from "../../../environment/index.ts";
 
 /** The records of each type, as `expect` has them. */
 const queries = {
@@ -62,8 +61,7 @@ export default defineProbe({
     expect: z
       .union([z.string(), z.array(z.string()).min(1)], { error: "give a value or a list of values" })
       .optional()
-      .describe("Values that must all be in the answer, with `host:port` for SRV; by default any record will do")
-      .register(keys, { is: "plain" }),
+      .describe("Values that must all be in the answer, with `host:port` for SRV; by default any record will do"),
   }),
   // A resolver passes the query on to whoever owns the name.
   addresses: ({ name, server }) => [server === undefined ? name.replace(/\.$/, "") : withPort(server)],
