@@ -1,10 +1,10 @@
-import { ExpectedError, messageOf, Refused } from "../core/index.ts";
+import { ExpectedError, messageOf, Refused, type Clock } from "../core/index.ts";
 import { isOver, seemsAlive } from "./lock/holder.ts";
 import type { Lock, LockInput } from "./lock/lock.ts";
 import { whyNot } from "./lock/obstacle.ts";
 import { placesOf } from "./lock/places.ts";
 import { takeLock } from "./lock/shared-lock.ts";
-import { brokenBy, untaggedBy, type LockRecord } from "./lock/record.ts";
+import { brokenBy, untaggedBy, type LockRecord, type LockStore } from "./lock/record.ts";
 import { previewSweep, type SweepInput, type SweepScope, type Swept } from "./sweep.ts";
 
 /** A sweep is not a run, but holds the lock like one, under a name that starts with this. */
@@ -30,7 +30,14 @@ export async function lockForSweep(input: SweepLockInput): Promise<SweepLock | {
   if (!input.expiredOnly) return takeOver(input, await readEvenIfDown(input));
   const { found, ...rest } = await previewSweep(input);
   const idle = { ...rest, undone: [] };
-  const retrying = { ...input, store: { ...store, read: () => readWithRetries(input) } };
+  const retrying = {
+    ...input,
+    store: {
+      ...withRetries(store, clock),
+      places: placesOf(store).map((place) => withRetries(place, clock)),
+      formerPlaces: (store.formerPlaces ?? []).map((place) => withRetries(place, clock)),
+    },
+  };
   let held: LockRecord | undefined;
   try {
     held = await retrying.store.read();
@@ -64,7 +71,11 @@ const maxReads = 5;
 const retryForMs = 10_000;
 
 /** One lost answer is no outage, and only the lock protects a live run from a timer whose clock is ahead. */
-async function readWithRetries({ store, clock }: SweepLockInput): Promise<LockRecord | undefined> {
+function withRetries(store: LockStore, clock: Clock): LockStore {
+  return { ...store, read: () => readWithRetries(store, clock) };
+}
+
+async function readWithRetries(store: LockStore, clock: Clock): Promise<LockRecord | undefined> {
   const untilMs = clock.now() + retryForMs;
   for (let attempt = 1; ; attempt += 1) {
     try {

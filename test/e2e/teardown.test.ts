@@ -51,6 +51,7 @@ describe("a run whose set-up fails", function () {
       kubernetes: { kubeconfig, context: "local", clusterUid: metadata.uid },
       lock: { lease: { namespace: "default" } },
       optIn: { labels: { chaos: "allowed" } },
+      limits: { nodes: 1, pods: 1 },
       traffic: { hosts: ["127.0.0.1"], maxRate: "50/s", maxRequests: 100_000 },
       observers: { namespace: "default", startWithin: "3s" },
     };

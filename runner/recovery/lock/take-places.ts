@@ -74,7 +74,11 @@ export async function takeOverAll(input: LockInput): Promise<Lock> {
       return undefined;
     }
   };
-  const results = await Promise.allSettled(allPlacesOf(lock).map(takeOver));
+  const [first, ...others] = allPlacesOf(lock);
+  const ofFirst = takeOver(first!);
+  // A sweep doesn't know that the run is dead until the first place has shown it. An undo must not wait for that.
+  if (!input.undoing) await ofFirst;
+  const results = await Promise.allSettled([ofFirst, ...others.map(takeOver)]);
   const taken = asOneLock(
     results.flatMap((one) => (one.status === "fulfilled" && one.value ? [one.value] : [])),
     input,

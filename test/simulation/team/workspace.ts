@@ -56,7 +56,8 @@ export class Workspaces {
       roles: { etcd: { role: "*.etcd3" } },
       optIn: { tags: permitted },
       limits: { ...limits, quorumLoss: "never" },
-      ...(store && { store: storeAddress }),
+      // Without a store, each machine has a lock of its own, beside its copy of this file.
+      ...(store ? { store: storeAddress } : { lock: { file: "lock" } }),
     };
   }
 
