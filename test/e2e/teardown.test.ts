@@ -52,6 +52,7 @@ describe("a run whose set-up fails", function () {
       lock: { lease: { namespace: "default" } },
       optIn: { labels: { chaos: "allowed" } },
       limits: { nodes: 1, pods: 1 },
+      allowLoss: ["pod/shop/web"],
       traffic: { hosts: ["127.0.0.1"], maxRate: "50/s", maxRequests: 100_000 },
       observers: { namespace: "default", startWithin: "3s" },
     };
