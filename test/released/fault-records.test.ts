@@ -20,8 +20,9 @@ for (const release of ["0.3.0", "0.4.0"])
           const { one, plan, untouched, state } = await recordFault(given);
           assert.notDeepEqual(state(), untouched);
           const undoing = from === "record" ? one.undo({ ...plan, undo }) : one.sweep();
-          // These commands have no check, so their undos run, but prove nothing.
+          // These commands have no check, so their undos run, but prove nothing, and their markers stay.
           await (given[2] && from === "record" ? assert.rejects(undoing, /nothing can verify the result/) : undoing);
+          if (given[2]) one.aws.commands.marked.clear();
           assert.deepEqual(state(), untouched);
         });
     }

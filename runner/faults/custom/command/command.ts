@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { basename } from "node:path";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import { advice, ExpectedError, messageOf, type Target } from "../../../core/index.ts";
+import { ExpectedError, messageOf, type Target } from "../../../core/index.ts";
 import {
   commandFor,
   commandNamed,
@@ -210,12 +210,11 @@ export default defineFault({
 
 /** For a run that an earlier version stored. No new run injects a command without a check. */
 async function undoUnchecked(command: CommandSettings, context: FaultContext & FaultState<State>): Promise<never> {
-  const { state, world, run, fault } = context;
+  const { state } = context;
   if (command.undo) await runUndo(state.command, command, state.targets, context);
-  await (await world.commands()).unmark(changeKey(run.id, fault));
   const done = command.undo ? `ran ${textOf(command.undo, state.targets)}` : "there is no undo to run";
   throw new NeedsHuman(
-    `${done}, and nothing can verify the result: command ${state.command} had no inForce check. Make sure that its effect has ended, then confirm that with ${advice("status --break-lock")}`,
+    `${done}, and nothing can verify the result: command ${state.command} had no inForce check. Add one to the environment file, then recover the run again, naming that file with --env`,
   );
 }
 
@@ -247,7 +246,9 @@ function commandIfUnchanged(state: State, environment: Environment): CommandSett
   const { command: name, targets } = state;
   const command = environment.commands?.[name];
   if (!command || snapshotOf(environment)?.loadedFrom !== undefined) return command;
-  return isRecordedUndo(state, command, targets, environment) ? command : undefined;
+  // An earlier version may have run it without a check, which has been added since.
+  const forms = [command, { ...command, inForce: undefined }];
+  return forms.some((one) => isRecordedUndo(state, one, targets, environment)) ? command : undefined;
 }
 
 /** @throws NeedsHuman if the command has changed: it would restore something else, and its check would confirm that */

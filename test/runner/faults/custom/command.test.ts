@@ -174,13 +174,17 @@ describe("command", () => {
     assert.match(await one.undo(plan), /^nothing to undo.*, and its effect has ended/);
   });
 
-  it("runs the undo of an earlier version's command that has no check, and doesn't call it verified", async () => {
+  it("runs the undo of an earlier version's command that has no check, and only verifies it once one is added", async () => {
     const { run, undo } = sampleCommands["power-off"];
     const one = named({ "power-off": { run, undo } });
     const plan = await one.plan(power);
     await one.inject(plan);
     await assert.rejects(one.undo(plan), { name: "NeedsHuman", message: /^ran .* on i-2 i-3, and nothing can verify/ });
-    assert.deepEqual([[...one.aws.commands.off], [...one.aws.commands.marked]], [[], []]);
+    assert.deepEqual([one.aws.commands.off.size, one.aws.commands.marked.size], [0, 1]);
+
+    const withCheck = underTest(command, one.aws);
+    assert.match(await withCheck.undo({ ...plan, undo: { ...plan.undo!, marks: { x: {} } } }), /^ran /);
+    assert.equal(one.aws.commands.marked.size, 0);
   });
 
   const refused: [name: string, commands: object, spec: Record<string, unknown>, says: RegExp][] = [
