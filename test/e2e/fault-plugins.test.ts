@@ -135,6 +135,19 @@ describe("a fault from a plugin", function () {
     );
   });
 
+  it("without an undo is refused a duration", async () => {
+    const timed = project({ members: "undo: undefined", fault: "for: 2s, select: { names: [a] }" });
+    assert.match(await timed.exits(3, ...run), /plugin off has no undo, so nothing could end it on time/);
+  });
+
+  it("without an undo is asked whether a machine has recovered", async () => {
+    const environment = `machines: [{ name: a, address: 127.0.0.1, tags: { drills: allowed } }]
+optIn: { tags: { drills: allowed } }
+limits: { instances: 1 }`;
+    const kill = { members: "undo: undefined, targets: undefined", fault: "select: { names: [a] }", environment };
+    assert.match(await project(kill).exits(4, ...run), /not recovered when the run ended: off is in effect on a/);
+  });
+
   for (const [what, id, isDead, exitCode] of [
     ["no id", "undefined", 'target.id === "41"', 4],
     ["the pid 0", '"0"', 'target.id === "41"', 4],

@@ -126,6 +126,23 @@ export function pluginFault(
     return Promise.all(found);
   }
 
+  /** A machine or pod that was killed may answer again while the plugin still sees the damage. */
+  async function stillActive(_settings: Settings, context: RecoveryContext): Promise<MissingTarget[]> {
+    const { world, clock, run, signal } = context;
+    const plan = context.planned as FaultPlan;
+    const found = plan.targets.map(async (target): Promise<MissingTarget[]> => {
+      try {
+        const checks = await checkFault(kind, { ...plan, targets: [target] }, { world, clock, run, signal });
+        return checks.flatMap(({ id, took, says }) => (took ? { id, says } : []));
+      } catch (error) {
+        signal.throwIfAborted();
+        // The check may fail for a target that was replaced, whose record doesn't depend on the answer.
+        return [{ id: target.id, says: `plugin ${name} may still be in effect: ${messageOf(error)}` }];
+      }
+    });
+    return (await Promise.all(found)).flat();
+  }
+
   function endless(spec: FaultSpec): string[] {
     const key = durationKeyOf(spec);
     return key ? [`plugin ${name} has no undo, so nothing could end it on time; remove "${key}" from the drill`] : [];
@@ -172,7 +189,7 @@ export function pluginFault(
     ...kind,
     validate,
     host,
-    ...(methods.includes("targets") && { checkRecovery }),
+    ...(methods.includes("targets") ? { checkRecovery } : !kind.undo && { checkRecovery: stillActive }),
     ...(kind.undo && {
       preflight: async (_settings, { world, clock }) => keepCopy(await code(), world, clock),
       async finalCheck(_settings, { world, fault }) {
