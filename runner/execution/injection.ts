@@ -25,7 +25,7 @@ import {
   type Kinds,
   type SurgeControl,
 } from "../kinds/index.ts";
-import { describeSum, quorumSum, takenAtOnce } from "../planning/index.ts";
+import { describeSum, harmOf, quorumSum, takenFromEtcd } from "../planning/index.ts";
 import { actFor, type World } from "../platform/index.ts";
 import type { RecordedFault, TargetRecords } from "../targets/index.ts";
 import { machinesAmong, undoFault } from "../undoing/index.ts";
@@ -107,7 +107,7 @@ export class Injection {
     const { spec, plan, kind } = this;
     this.#destination = await destinationPart(kind, world);
     this.record = { ...this.record, ...this.#destination };
-    const sum = this.isResponse ? null : quorumSum(takenAtOnce(plan), inventory);
+    const sum = this.isResponse ? null : quorumSum(takenFromEtcd([harmOf(plan, inventory)], inventory), inventory);
     const observed = plan.unobservable ?? (kind.isActive ? true : undefined);
     journal.append("fault.intent", {
       fault: spec.id,

@@ -205,7 +205,7 @@ export function isAvailable(pod: Pod, cluster: Cluster): boolean {
     cluster,
     ({ nodes }) => new Set(nodes.flatMap(({ name, ready }) => (ready ? name : []))),
   );
-  return isReady(pod) && (cluster.namespaced === true || alive.has(pod.node));
+  return isReady(pod) && (cluster.nodes.length === 0 || alive.has(pod.node));
 }
 
 /** The pods and workloads that are down at the worst moment for each workload. A static pod is part of its machine. */
@@ -224,7 +224,10 @@ export function workloadSums(
   { away, serving } = nothingHit,
 ): WorkloadSum[] {
   const { byUid, byOwner } = indexPods(cluster);
-  const isUp = (pod: Pod | undefined): boolean => pod !== undefined && isAvailable(pod, cluster) && !away.has(pod.uid);
+  const hit = new Set(targets.map(({ id }) => id));
+  // A pod on a silent node can't be relied on, but may still serve, so hitting it is not for free.
+  const isUp = (pod: Pod | undefined): boolean =>
+    pod !== undefined && !away.has(pod.uid) && (hit.has(pod.uid) ? isReady(pod) : isAvailable(pod, cluster));
   const emptySum = (namespace: string, ref: string): WorkloadSum => {
     const key = ownerKey({ namespace, name: ref });
     const pods = byOwner.get(key) ?? [];

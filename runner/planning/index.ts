@@ -35,7 +35,7 @@ export { absentFrom, lookActions, mayExec, powersOf, rightsOf, undoRightsOf } fr
 export { withZones } from "./choose-zones.ts";
 export { planFault, without } from "./plan.ts";
 export { lastingDamage } from "./repeats.ts";
-export { describeSum, isHealthy, quorumSum, takenAtOnce, takenFromEtcd } from "./quorum.ts";
+export { describeSum, isHealthy, quorumSum, takenFromEtcd } from "./quorum.ts";
 export { harmOf } from "./harm.ts";
 export { hostNeeds } from "./host-needs.ts";
 export { podLimitOf } from "./workload-limits.ts";

@@ -10,7 +10,7 @@ import {
 import { leaderOf } from "../kinds/index.ts";
 import { membersByPod, usesPorts } from "../platform/index.ts";
 import { whyNotReplaced } from "../targets/index.ts";
-import { atOnce, harmOf, type Harm } from "./harm.ts";
+import { atOnce, type Harm } from "./harm.ts";
 
 /** What is down at the moment that is worst for etcd. */
 export function takenFromEtcd(harms: readonly Harm[], inventory: Inventory): Target[] {
@@ -92,10 +92,4 @@ export function describeSum({ voters, down, taken, needed }: QuorumSum): string 
 /** Such as ` (2 are already unhealthy)`; empty if none is. */
 export function already(down: number, state: string): string {
   return down === 0 ? "" : ` (${down} ${down === 1 ? "is" : "are"} already ${state})`;
-}
-
-/** The same for one fault, without what runs on its machines. */
-export function takenAtOnce(fault: PlannedFault): Target[] {
-  const nothing = { instances: [], groups: [], volumes: [], etcd: undefined };
-  return atOnce(harmOf(fault, nothing), ({ etcdMember }) => etcdMember !== undefined);
 }

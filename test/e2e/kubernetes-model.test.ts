@@ -142,10 +142,16 @@ describe(`the model of Kubernetes, beside a real control plane (seed ${seed})`, 
     const workloads = times(20, (index) => draw.exclusive(`web-${index}`, 9_000 + index));
     await deploy("apart", workloads);
     const { risks } = forecast(await snapshot());
-    const { cells } = await planSurvey(world, { namespaces: ["apart"], only: ["rollout"] });
+    const options = { namespaces: ["apart"], only: ["rollout"] };
+    const { cells } = await planSurvey(world, { ...options, includeOutages: true });
     const stuck = risks.filter(({ kind }) => kind === "rollout-stuck").map(({ id }) => id.split("/").at(-1)!);
     assert.ok(stuck.length > 0 && stuck.length < workloads.length);
     assert.deepEqual(new Set(cells.filter(({ warnings }) => warnings).map(({ service }) => service)), new Set(stuck));
+    const running = (await planSurvey(world, options)).cells.filter(({ entry }) => entry);
+    assert.deepEqual(
+      running.filter(({ service }) => stuck.includes(service)),
+      [],
+    );
     await roll("apart", workloads);
     await agree(async () => {
       const podsOf = await podsIn("apart");

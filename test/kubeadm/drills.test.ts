@@ -74,7 +74,7 @@ async function setUp(tolerationSeconds: number) {
     etcd: { endpoints: stackedEtcd, clusterId: BigInt(clusterId!).toString(16) },
     reach: { ssh: { config: await startSshServers() } },
     machines: nodes.map(({ name, address }) => ({ name: name.replace("node", "rack"), address, tags: optedIn })),
-    limits: { zones: 1, instances: 2, etcdMembersDown: 2 },
+    limits: { zones: 1, instances: 2, etcdMembersDown: 2, exemptWorkloads: ["kube-system/*"] },
   });
   const drill = (name: string, ...set: string[]): string[] => [
     "run",

@@ -61,7 +61,13 @@ describe("a survey names the cause, and its printed fix turns the cell green", f
     const apart = { topologyKey: "kubernetes.io/hostname", labelSelector: { matchLabels: { app: "web" } } };
     const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [apart] } };
     const web: TestService = { cause: "rollout-stuck", replicas: 3, pod: { affinity } };
-    return expectSurvey(namespaceOf({ web }), "--only=rollout", "--set=recovers-within=45s", "--set=rate=20/s");
+    return expectSurvey(
+      namespaceOf({ web }),
+      "--only=rollout",
+      "--include-outages",
+      "--set=recovers-within=45s",
+      "--set=rate=20/s",
+    );
   });
 
   it("for gunicorn whose threads in one pod can't carry the load of two", async () => {

@@ -219,7 +219,7 @@ describe("node-drain on a node that others share", function () {
         namespaces: [shop.name, other.name],
       },
       optIn: { labels },
-      limits: { nodes: 1, pods: 10 },
+      limits: { nodes: 1, pods: 10, exemptWorkloads: ["*/deployment/redis", "*/deployment/ledger"] },
     });
   });
 

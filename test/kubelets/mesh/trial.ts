@@ -170,7 +170,9 @@ export async function setUp(kind: Kind, options: PlatformOptions): Promise<Platf
     user.expectExit(0, "init", "--namespace", shop.name),
   ]);
   const file = "environments/default.yaml";
-  user.write(file, textAt(user.folder, file).replace("observers: {}", `observers: ${JSON.stringify({ resources })}`));
+  const written = textAt(user.folder, file).replace("observers: {}", `observers: ${JSON.stringify({ resources })}`);
+  // Some trials take all pods of web, which `init` only allows for the mesh's own workloads.
+  user.write(file, written.replace(/podsOfWorkload: ["']?50%["']?/, "podsOfWorkload: all"));
   return { shop, mesh, user, client };
 }
 

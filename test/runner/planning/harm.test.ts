@@ -154,6 +154,13 @@ describe("a replica", () => {
       assert.match(refusals(inventory, killing(inventory), half).join(), oneIsDown);
   });
 
+  it("still counts when it is hit on a node that isn't ready, as it may be serving", () => {
+    const aws = new FakeAws();
+    aws.kubernetes.get("nodes", "node-7").status.conditions = [{ type: "Ready", status: "Unknown" }];
+    const inventory = aws.inventory();
+    assert.match(refusals(inventory, faultOn(podsOf(inventory, "db-0"))).join(), /^1 of 1 pods of statefulset\/db/);
+  });
+
   it("is down on a machine that is stopped, or that an earlier fault took, before Kubernetes notices", () => {
     const inventory = new FakeAws().inventory();
     const instances = inventory.instances.map((one) => (one.id === "i-6" ? { ...one, state: "stopped" } : one));

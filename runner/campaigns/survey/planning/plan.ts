@@ -136,7 +136,7 @@ export async function planOn(world: World, platform: Platform, options: PlanOpti
 
 /** Why a cell isn't even tried, whatever its obstacles. */
 function whySkipped(
-  { failure, excluded, forecast }: DraftCell,
+  { failure, excluded, forecast, warning }: DraftCell,
   { service: { settings, replicas }, ready, problem }: Row,
   { includeOutages }: SurveyOptions,
 ): SkipReason | undefined {
@@ -144,7 +144,10 @@ function whySkipped(
   if (problem !== undefined) return { code: "refused", detail: problem };
   if (replicas === 0) return { code: "scaled-to-zero" };
   if (ready < replicas) return { code: "unhealthy", ready, desired: replicas };
-  return forecast && !includeOutages ? (excluded ?? { code: "forecast-down" }) : undefined;
+  if (includeOutages) return undefined;
+  if (forecast) return excluded ?? { code: "forecast-down" };
+  if (warning === undefined) return undefined;
+  return excluded ?? { code: "not-applicable", detail: `${warning}; add --include-outages to try it` };
 }
 
 /** With any other obstacle, the cell's drill couldn't even be planned. */

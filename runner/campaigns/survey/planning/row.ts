@@ -42,6 +42,7 @@ export interface DraftCell {
   readonly forecast?: ForecastOutage | undefined;
   /** A reason that only matters if it would run otherwise. */
   readonly obstacle?: SkipReason | undefined;
+  /** What it would leave broken. Like a cell with a forecast, it only runs with `--include-outages`. */
   readonly warning?: string | undefined;
 }
 

@@ -2,7 +2,7 @@ import type { Pod, Workload } from "../../../core/index.ts";
 import { constraintsOf, podNeedsOf, strategyOf, whatBlocksSurge } from "../../../kubernetes-model/index.ts";
 import type { Platform } from "./read.ts";
 
-/** The cell still runs: the old pods go on serving, and an autoscaler that can't be seen from here may add a node. */
+/** Why a rollout would never finish. The old pods would go on serving, and an unseen autoscaler may add a node. */
 export function stuckRolloutWarning(
   { kind, namespace, ref, uid, desired }: Workload,
   pods: readonly Pod[],
