@@ -39,7 +39,9 @@ export const survey = command({
     dependencies: {
       help: "also find what each service depends on, and take each of those away in turn; a hard one can take its service down meanwhile",
     },
-    includeOutages: { help: "also run the failures that are forecast to take a service down, or to leave a rollout stuck" },
+    includeOutages: {
+      help: "also run the failures that are forecast to take a service down, or to leave a rollout stuck",
+    },
     plan: { help: "show what would run and how long it would take; touches nothing", conflicts: ["junit", "resume"] },
     save: {
       value: "<file>",

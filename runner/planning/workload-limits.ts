@@ -58,8 +58,7 @@ export function tooManyPodsOfWorkload(input: WorkloadInput): string[] {
     const isOutage = total >= desired && !hasKind(ref, "job", "daemonset");
     // A drill decides what it names, so that alone must not lift the environment's limit.
     const isExempt = isJob || !(isNamed || isOutage || apartFromDrains.has(key));
-    const isDrillsChoice = scenario.limits.podsOfWorkload === "all";
-    if (isLifted && isOutage && !isDrillsChoice && ofEnvironment !== "all") {
+    if (isLifted && isOutage && ofEnvironment !== "all") {
       const exempt = [...(environment.limits.exemptWorkloads ?? []), `${namespace}/${ref}`];
       return [
         `${sum}, leaving none of a workload that the drill doesn't name; ${takesNodes ? "select another node" : "select others"}, or accept its outage under limits in environment ${environment.name} with exemptWorkloads: ${JSON.stringify(exempt)}`,

@@ -45,6 +45,7 @@ function lifted({ bystanders, namespaces, quorumLoss }: Limits, environment: Env
     ...(bystanders && { bystanders }),
     ...(namespaces && { namespaces }),
     podsOfWorkload: "all",
+    podsOfOtherWorkloads: "all",
     quorumLoss: environment.limits.quorumLoss === "never" ? quorumLoss : "expected",
   };
 }
@@ -69,6 +70,8 @@ export function raised(own: Limits, { blastRadius, quorum }: Plan): Limits {
   ] as const)
     if (limits[key] !== undefined) limits[key] = Math.max(limits[key], blastRadius[key] ?? 0);
   if (blastRadius.pods) limits.podsOfWorkload = "all";
+  // With this key, only the environment can let another workload on a node lose its last pod.
+  if (blastRadius.pods && hitsMachines) limits.podsOfOtherWorkloads = "all";
   if (blastRadius.tasks) limits.tasksOfService = "all";
   if (quorum?.holds === false) limits.quorumLoss = "expected";
   return limits;

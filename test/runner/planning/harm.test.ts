@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import * as fc from "fast-check";
+import { raised } from "../../../runner/campaigns/margin/limits.ts";
 import type { Inventory, PlannedFault, Target } from "../../../runner/core/index.ts";
 import { refusalsFor, type GuardInput } from "../../../runner/planning/guard.ts";
 import { makePlan } from "../../../runner/planning/plan.ts";
@@ -8,7 +9,7 @@ import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { awsWorld, kinds, prepared } from "./prepared.ts";
-import { faultOn, guardInput, kubernetes, machinesOf, nodesOf, podsOf } from "./sample-plan.ts";
+import { faultOn, guardInput, kubernetes, machinesOf, nodesOf, planOf, podsOf } from "./sample-plan.ts";
 
 // The sample's nine machines are nodes. Nodes 1 to 6 each have a pod of web, and node 7 has the only pod of db.
 type Fault = Pick<FaultSpec, "kind" | "select"> & Record<string, unknown>;
@@ -191,6 +192,15 @@ describe("the last pod of a workload that the drill doesn't name", () => {
         assert.deepEqual(refusals(inventory, fault, { limits: { ...limits, exemptWorkloads } }, { scenario }), []);
       }
     });
+
+  it("is not covered by limits that a search for a margin has raised", () => {
+    const plan = {
+      ...planOf(drain),
+      blastRadius: { instances: 0, nodes: 1, pods: 1, zonesLost: [], etcdMembersDown: 0 },
+    };
+    const search = { ...scenario, limits: raised({ quorumLoss: "refuse" }, plan) };
+    assert.match(refusals(inventory, drain, {}, { scenario: search }).join(), /leaving none/);
+  });
 
   it("is not covered by the exemption of another workload", () => {
     const limits = { ...asInit, exemptWorkloads: ["linkerd/*"] };

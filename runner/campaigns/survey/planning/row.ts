@@ -74,7 +74,7 @@ export function policyReason(targets: readonly Target[], { environment, inventor
 /** @param max what the limit comes to, if it isn't a plain number */
 export function limitReason(
   { name, limits }: Environment,
-  key: keyof Environment["limits"],
+  key: Exclude<keyof Environment["limits"], "exemptWorkloads">,
   taken: number,
   what: string,
   max = Number(limits[key]),
