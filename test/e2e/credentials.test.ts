@@ -36,7 +36,7 @@ async function startApi(trouble: "401s meanwhile" | "401s for good" | "issuer do
   ): Promise<string> {
     service.environment({
       credentials: { [api.url]: Object.keys(login).length > 0 ? { allow: ["* /**"], ...login } : {} },
-      machines: [{ name: "m1" }],
+      machines: [{ name: "m1", tags: { drills: "allowed" } }],
       optIn: { tags: { drills: "allowed" } },
       reach: { local: {} },
       observers: { node: process.execPath },
