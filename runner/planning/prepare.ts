@@ -18,14 +18,13 @@ import {
   type Refusal,
 } from "../core/index.ts";
 import { wallsOf, whyTooLong, type Environment } from "../environment/index.ts";
-import { actionsFor, needsOf, type Kinds } from "../kinds/index.ts";
+import { needsOf, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
   askOnce,
   takeInventory,
   withGroups,
   type Identity,
-  type Launch,
   type Needs,
   type UnverifiedLink,
   type World,
@@ -54,6 +53,7 @@ import { planDrill, type Unmeasured } from "./resolve-probes.ts";
 import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
 import { mayHitMachines } from "./host-needs.ts";
+import { instancesByAction } from "./instances-by-action.ts";
 import { lockHostWarnings } from "./lock-warnings.ts";
 import { allowRefusals, logIn, loginsByProbes, loginsInWords, loginWarnings } from "./logins.ts";
 import { preflightLookups } from "./lookup-preflight.ts";
@@ -325,42 +325,6 @@ function requireWalls({ abort }: Scenario, environment: World["environment"]): v
         `abort[${index}].probe is "${probe}", which environment ${environment.name} does not have; ${suggest(probe, walls, "walls")}`,
       );
   }
-}
-
-/**
- * Each fault may select different instances, and permissions depend on their tags. An action that no particular fault
- * needs is checked against all of them.
- */
-function instancesByAction(scenario: Scenario, plan: Plan, inventory: Inventory, kinds: Kinds): InstancesFor {
-  return (action) => {
-    const specs = scenario.faults.filter((spec) => actionsFor(kinds.faults[spec.kind], spec).includes(action));
-    const faults = plan.faults.filter(({ id }) => specs.some((spec) => spec.id === id));
-    return instancesOf(faults.length > 0 ? { faults } : plan, inventory);
-  };
-}
-
-/**
- * The ids of the instances that faults affect, directly, as nodes or through their groups; and what those groups
- * launch, once per template.
- */
-function instancesOf(
-  { faults }: Pick<Plan, "faults">,
-  { kubernetes, instances, groups: all }: Inventory,
-): (string | Launch)[] {
-  const groups = new Set(faults.flatMap((fault) => fault.groups ?? []));
-  const grouped = instances.flatMap(({ id, group, state }) =>
-    group !== undefined && groups.has(group) && state === "running" ? [id] : [],
-  );
-  const launching = all.flatMap(({ name, launchTemplate: template, subnets }) =>
-    groups.has(name) && template ? [{ template, subnet: subnets?.[0] }] : [],
-  );
-  const launches = [...new Map(launching.map((one) => [JSON.stringify(one.template), one])).values()];
-  const targets = faults.flatMap((fault) => fault.targets);
-  const byNode = new Map(kubernetes?.nodes.map(({ uid, instanceId }) => [uid, instanceId]));
-  return [
-    ...new Set([...targets.flatMap(({ kind, id }) => (kind === "instance" ? id : (byNode.get(id) ?? []))), ...grouped]),
-    ...launches,
-  ];
 }
 
 /**
