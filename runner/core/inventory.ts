@@ -61,6 +61,8 @@ export interface Instance extends Scoped {
   readonly isSpot?: true;
   /** Its root device is instance store, so it can't be stopped. */
   readonly hasEphemeralRoot?: true;
+  /** Its type has local disks, which a stop erases. */
+  readonly hasInstanceStore?: true;
   /** The service that operates it, if that is not its owner: `eks.amazonaws.com` for a node of EKS Auto Mode. */
   readonly managedBy?: string;
   readonly tags: Readonly<Record<string, string>>;
@@ -196,7 +198,7 @@ export function subnetsOf({ subnet, otherSubnets = [] }: Pick<Instance, "subnet"
 }
 
 /** An instance's volumes other than its root volume, sorted by device. */
-export function dataVolumes({ volumes }: Instance): Instance["volumes"] {
+export function dataVolumes({ volumes }: Pick<Instance, "volumes">): Instance["volumes"] {
   return volumes.filter(({ isRoot }) => !isRoot).sort((a, b) => (a.device < b.device ? -1 : 1));
 }
 

@@ -31,7 +31,7 @@ export interface Tolerance {
 
 /** Something that no undo and no controller brings back. The environment has to allow it, under `allowLoss`. */
 export interface Damage {
-  /** Its name there: a type, and after a slash what is lost, if a platform has many: `etcd-history`, `volume/vol-0a1b`. */
+  /** Its name there: a type, and after a slash what is lost, if a platform has many: `etcd-history`, `disk/web/xvdb`. */
   readonly loss: string;
   /** How it is lost, as a clause: `it compacts etcd, which discards the old revisions of all keys`. */
   readonly says: string;

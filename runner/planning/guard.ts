@@ -46,6 +46,7 @@ import { nodePoolSums } from "./node-pool-sums.ts";
 import { hitsOwnMachine, withOwnPod } from "./own-machine.ts";
 import { already } from "./quorum.ts";
 import { quorumLossForbidden, quorumLost, tooManyMembersDown, unlistedQuorumLost } from "./quorum-guard.ts";
+import { rebalancingNotAllowed } from "./rebalancing.ts";
 import { worstTurns } from "./repeats.ts";
 import { outsideScope } from "./scope.ts";
 import { namespaceRefusals } from "./allowed-namespaces.ts";
@@ -125,6 +126,7 @@ const targetChecks: readonly Check[] = [
   outlastsTolerance,
   bystandersHit,
   deniedOrNotOptedIn,
+  rebalancingNotAllowed,
   outsideScope,
   ownPlaceHit,
   tooManyZones,

@@ -26,7 +26,7 @@ import {
   type Kinds,
   type Permissions,
 } from "../kinds/index.ts";
-import { awsCommand, kubectl, type Needs } from "../platform/index.ts";
+import { awsCommand, batchesOf, kubectl, type Needs } from "../platform/index.ts";
 import { denial } from "../undoing/index.ts";
 import { indexPods, ownerKeyOf } from "../targets/index.ts";
 import { affectedBy, podThing, type AffectedResource } from "./affected-resources.ts";
@@ -420,28 +420,20 @@ function awsCommands(
     ...things.filter(({ kind }) => kind === "interface").map(({ names: [id] }) => id),
   ]).toSorted();
   const balancers = things.filter(({ kind }) => kind === "load-balancer").map(({ names }) => names[1]!);
+  const groupTags = groups.flatMap((group) =>
+    pairs.map((pair) => `ResourceId=${part(group)},ResourceType=auto-scaling-group,${pair},PropagateAtLaunch=true`),
+  );
   return [
-    ...(groups.length === 0
-      ? []
-      : [
-          command(
-            "autoscaling",
-            "create-or-update-tags",
-            "--tags",
-            ...groups.flatMap((group) =>
-              pairs.map(
-                (pair) => `ResourceId=${part(group)},ResourceType=auto-scaling-group,${pair},PropagateAtLaunch=true`,
-              ),
-            ),
-          ),
-        ]),
-    ...(resources.length === 0 ? [] : [command("ec2", "create-tags", "--resources", ...resources, "--tags", ...pairs)]),
+    ...batchesOf("autoscaling tags", groupTags).map((some) =>
+      command("autoscaling", "create-or-update-tags", "--tags", ...some),
+    ),
+    ...batchesOf("ec2 resources to tag", resources).map((some) =>
+      command("ec2", "create-tags", "--resources", ...some, "--tags", ...pairs),
+    ),
     ...things
       .filter(({ kind }) => kind === "eks-cluster")
       .map(({ names }) => command("eks", "tag-resource", "--resource-arn", names[1]!, "--tags", JSON.stringify(tags))),
-    ...(balancers.length === 0
-      ? []
-      : [command("elbv2", "add-tags", "--resource-arns", ...balancers, "--tags", ...pairs)]),
+    ...balancers.map((arn) => command("elbv2", "add-tags", "--resource-arns", arn, "--tags", ...pairs)),
   ];
 }
 

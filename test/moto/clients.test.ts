@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { hasInstanceStore } from "../../runner/platform/aws/instance-store.ts";
 import { connectSsm } from "../../runner/platform/aws/ssm.ts";
 import { plainHooks } from "../runner/platform/aws/hooks.ts";
 import { afterTest } from "../scratch.ts";
@@ -24,6 +25,17 @@ describe("AWS's clients, against moto", () => {
       Threshold: 1,
       ComparisonOperator: "GreaterThanThreshold",
     });
+
+  it("knows which instance types have instance store, as moto's copy of AWS's catalogue does", async () => {
+    type Types = { InstanceTypes: { InstanceType: string; InstanceStorageSupported: boolean }[] };
+    const { InstanceTypes } = await moto.boto3<Types>("ec2", "describe_instance_types");
+    assert.ok(InstanceTypes.length > 1_000);
+    const wrong = InstanceTypes.filter((one) => hasInstanceStore(one.InstanceType) !== one.InstanceStorageSupported);
+    assert.deepEqual(
+      wrong.map((one) => one.InstanceType),
+      [],
+    );
+  });
 
   it("reads CloudWatch's alarms and metrics", async () => {
     await createAlarm();

@@ -57,7 +57,7 @@ async function makePlan(kind: Fault, spec: FaultSpec, planContext: PlanContext):
     }),
   );
   const said = [selected, ...prepared.flatMap((one) => one.said)];
-  const { targets, isIrreversible, ...planned } = Object.assign({}, ...said) as Selection;
+  const { targets, isIrreversible, damage: _ofLast, ...planned } = Object.assign({}, ...said) as Selection;
   const states = prepared.map(({ state }) => state);
   const steps = stepsFor(kind, targets, details).map((step, index) => ({ ...step, state: states[index] }));
   const work = { fault: spec.id, lastsMs: context.lastsMs, settings, steps, planned };

@@ -4,6 +4,7 @@ import type { Instance, Volume } from "../../core/index.ts";
 import { serviceIds } from "./api.ts";
 import { endpointOf } from "./config-files.ts";
 import type { AwsEnvironment } from "./link.ts";
+import { hasInstanceStore } from "./instance-store.ts";
 import { batchesOf, listLimits } from "./list-limits.ts";
 import { allPages, tagList, tagsOf, type AwsCommand, type AwsHooks, type Service } from "./sdk.ts";
 import { openWithSendOnce, type SendOnceService } from "./send-once.ts";
@@ -306,6 +307,7 @@ function toInstance(instance: SdkInstance): Ec2Instance {
     ...(instance.LaunchTime && { launchedAtMs: instance.LaunchTime.getTime() }),
     ...(instance.InstanceLifecycle === "spot" && { isSpot: true }),
     ...(instance.RootDeviceType === "instance-store" && { hasEphemeralRoot: true }),
+    ...(hasInstanceStore(instance.InstanceType ?? "") && { hasInstanceStore: true }),
     ...(instance.Operator?.Managed && { managedBy: instance.Operator.Principal ?? "AWS" }),
     tags,
     volumes: (instance.BlockDeviceMappings ?? []).map(({ DeviceName, Ebs }) => ({

@@ -45,6 +45,7 @@ export async function spreadGroups(boto3: Boto3): Promise<void> {
     for (const SubnetId of subnets) {
       const launched = await boto3<Pick<Group, "Instances">>("ec2", "run_instances", {
         ImageId: "ami-11111111",
+        InstanceType: "t3.micro",
         MinCount: each,
         MaxCount: each,
         SubnetId,

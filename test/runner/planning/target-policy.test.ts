@@ -33,6 +33,14 @@ describe("an environment's target policy", () => {
     return targetPolicyRefusals(fault, sampleEnvironment({ kubernetes, ...rules }), see(aws.inventory()));
   }
 
+  it("opts many groups in with commands of at most 25 tags, which is all that Auto Scaling takes", () => {
+    const [said = ""] = refusals(groups(...aws.groups.keys()), { optIn: { tags: { a: "1", b: "2", c: "3" } } });
+    assert.deepEqual(
+      commandsIn(said).map((command) => command.match(/ResourceId=/g)?.length),
+      [25, 2],
+    );
+  });
+
   const allowed: [what: string, fault: PlannedFault, rules: object, set?: (fake: FakeAws) => void][] = [
     ["anything where nothing is said", machines(1, 2), {}],
     ["the command of firedrill during", { ...groups(), kind: "during" }, { deny: { names: ["x"] } }],

@@ -126,6 +126,7 @@ export default defineFault({
       "that bids below any spot price (UpdateAutoScalingGroup, undone by restoring the original template)";
     context.plan({
       ...exclusion?.plan,
+      damage: exclusion?.damage ?? [],
       ...(swapped.length > 0 && { how: "by a Spot price that is too low" }),
       effectWithinMs: launchesWithinMs,
       groups: live.map(({ name }) => name),

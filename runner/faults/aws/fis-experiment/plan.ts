@@ -28,7 +28,9 @@ import { planRestarts } from "../evidence/verification.ts";
 import { isReplaced, lostByStopping, stoppedEntry } from "../instances/stopped-instances.ts";
 import { isInScope } from "../managed-services/managed.ts";
 import { podsIn, subnetBystanders } from "../subnets/subnet-bystanders.ts";
-import { fewNames, protectedOnes, termination, volumesLostToo } from "../instances/termination.ts";
+import { lostByRebalancing } from "../groups/rebalancing.ts";
+import { distinctLosses, lostDisks, volumesLostToo } from "../instances/lost-disks.ts";
+import { fewNames, protectedOnes, termination } from "../instances/termination.ts";
 import { breaks, lasts, onlyStopsAndReboots, scopes, stepsOf, whyRefused, type ResourceClass } from "./actions.ts";
 import { baselineOf } from "./effects.ts";
 import { beginsWithinMs, candidateTags, type ExperimentState, type PlannedStep } from "./experiment.ts";
@@ -103,12 +105,15 @@ export async function prepareExperiment(
   }));
   const skips = skipped.map(({ action }) => action).join(", ");
   const { evidence, ...verification } = machines.restarts;
+  const refilling = refillingGroups(steps, context.inventory);
+  const rebalancing = await lostByRebalancing(refilling, zonesWithoutLaunches(steps), context);
   context.plan({
     ...verification,
+    damage: distinctLosses([...machines.damage, ...rebalancing.damage]),
     ...network.plan,
     targets: [...machines.targets, ...unique([...network.pods.values()].flat()), ...managed],
     draws: [...new Map(planned.map((step) => [step.by, drawOf(step)])).values()],
-    ...(!isBasic && { ...guardedResources(steps), refills: refillingGroups(steps, context.inventory) }),
+    ...(!isBasic && { ...guardedResources(steps), refills: refilling.map(({ name }) => name) }),
     says: [
       `${start}: ${describeSteps(steps, isBasic)} (undone by stopping it, which can't be tested in advance${machines.saysOfUndo})${machines.saysOfLosses}`,
       ...(network.plan.alsoHit ? [`also in these subnets and cut off: ${network.plan.alsoHit.join(", ")}`] : []),
@@ -125,6 +130,7 @@ export async function prepareExperiment(
       ...(isBasic ? [] : [...wrongDuration(spec, steps), ...wrongZones(spec, steps), ...notSweepable(steps, context)]),
       ...outsideScope(steps, context),
       ...machines.objections,
+      ...rebalancing.objections,
       ...network.objections,
       ...(marked.length > 0
         ? marked
@@ -196,6 +202,7 @@ async function planMachines(spec: Spec, steps: readonly ResolvedStep[], { invent
   return {
     targets,
     stops,
+    damage: lostDisks([...lost], stopped),
     restarts: restarting.length > 0 ? await planRestarts(restarting, inventory, world) : {},
     toUndo: known.map((one) => stoppedEntry(one, lost.has(one))),
     saysOfUndo:
@@ -289,12 +296,14 @@ function guardedResources(steps: readonly ResolvedStep[]): Pick<FaultPlan, "grou
 }
 
 /** Those that keep a zone with capacity. */
-function refillingGroups(steps: readonly ResolvedStep[], { groups }: Inventory): string[] {
-  const denied = steps.flatMap(({ hits, zones }) => (hits === "groups" ? zones : []));
+function refillingGroups(steps: readonly ResolvedStep[], { groups }: Inventory): Inventory["groups"] {
+  const denied = zonesWithoutLaunches(steps);
   const names = new Set(resourcesOf(steps, "groups").map(({ id }) => id));
-  return groups.flatMap(({ name, zones }) =>
-    names.has(name) && zones.some((zone) => !denied.includes(zone)) ? [name] : [],
-  );
+  return groups.filter(({ name, zones }) => names.has(name) && zones.some((zone) => !denied.includes(zone)));
+}
+
+function zonesWithoutLaunches(steps: readonly ResolvedStep[]): string[] {
+  return steps.flatMap(({ hits, zones }) => (hits === "groups" ? zones : []));
 }
 
 function describeSteps(steps: readonly ResolvedStep[], isBasic: boolean): string {

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, listed, shortName, type FaultPlan, type Group } from "../../../core/index.ts";
+import { ExpectedError, listed, shortName, type Damage, type FaultPlan, type Group } from "../../../core/index.ts";
 import type {
   ActiveCheck,
   ByHandContext,
@@ -20,6 +20,7 @@ import {
   type UndoContext,
 } from "../../../undoing/index.ts";
 import { requireToUndo } from "../../undo-records.ts";
+import { lostByRebalancing } from "./rebalancing.ts";
 import {
   groupCommand,
   isChanged,
@@ -67,6 +68,7 @@ interface ExclusionPlan {
   /** What is done and how it is undone, starting with a verb. */
   readonly says: string;
   readonly objections: readonly string[];
+  readonly damage: readonly Damage[];
   /** To be spread into the fault's plan. */
   readonly plan: Pick<FaultPlan, "refills" | "waitsMs">;
 }
@@ -88,15 +90,16 @@ export function refillsElsewhere({ zones, isBalancedOnly }: LiveGroup, zone: str
 export async function planExclusion(
   groups: readonly LiveGroup[],
   { zone, alsoSuspend }: { zone: string; alsoSuspend?: (group: string) => readonly string[] },
-  { world, signal }: PlanContext,
+  context: PlanContext,
 ): Promise<ExclusionPlan> {
+  const { world, signal } = context;
   const inZone = groups.filter(({ zones }) => zones.includes(zone));
   const narrowed = inZone.filter((group) => refillsElsewhere(group, zone));
   const blocked = inZone.filter((group) => !narrowed.includes(group));
   const ids = [...new Set(narrowed.flatMap(({ subnets = [] }) => subnets))];
   const subnets = ids.length === 0 ? [] : await (await world.ec2()).subnets({ "subnet-id": ids }, signal);
   const zoneOf = new Map(subnets.map((subnet) => [subnet.id, subnet.zone]));
-  const objections: string[] = [];
+  const { damage, objections } = await lostByRebalancing(narrowed, [zone], context);
   const planned = groups.map((group) => {
     const needed = narrowed.includes(group) ? movingProcesses : blocked.includes(group) ? ["Launch"] : [];
     const change = {
@@ -130,6 +133,7 @@ export async function planExclusion(
     record: { marks: {}, groups: planned, ...(narrowed.length > 0 && { zone: { name: zone } }) },
     says: describe(narrowed, blocked, zone),
     objections,
+    damage,
     plan: {
       ...(refills.length > 0 && { refills }),
       ...(narrowed.length > 0 && { waitsMs: narrowed.length * perGroupMs }),

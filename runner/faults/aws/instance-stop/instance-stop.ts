@@ -17,7 +17,8 @@ import {
   taggingObjections,
   whyUnstoppable,
 } from "../instances/stopped-instances.ts";
-import { checkStates, protectedOnes, volumesLostToo } from "../instances/termination.ts";
+import { lostDisks, volumesLostToo } from "../instances/lost-disks.ts";
+import { checkStates, protectedOnes } from "../instances/termination.ts";
 
 export default defineFault({
   name: "instance-stop",
@@ -49,6 +50,7 @@ export default defineFault({
         instances,
       ),
       says: saysOfStopping(picked, replaced, inventory, { shutdown: spec.how !== "crash" }),
+      damage: lostDisks(replaced, picked),
       objections: [
         ...picked
           .filter(({ id }) => !persistent.includes(id))

@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { shortName } from "../../../core/index.ts";
 import { defineFault, pickInstances, targetOf } from "../../../kinds/index.ts";
+import { lostDisks } from "../instances/lost-disks.ts";
 import { checkOrderly, checkStates, termination } from "../instances/termination.ts";
 
 const calls = {
@@ -35,6 +36,7 @@ export default defineFault({
     context.plan({
       targets: picked.map((instance) => targetOf(instance, inventory)),
       says: termination.says(picked, inventory, calls[spec.how]),
+      damage: lostDisks(picked),
       objections: [
         ...(await termination.objections(picked, world)),
         ...groupless.map(

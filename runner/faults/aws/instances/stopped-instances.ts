@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { nodePoolKey, shortName, type Instance, type Inventory, type Target } from "../../../core/index.ts";
 import type { ByHandContext, PlanContext } from "../../../kinds/index.ts";
-import { awsCommand, codeOf, replacingProcesses } from "../../../platform/index.ts";
+import { awsCommand, batchesOf, codeOf, replacingProcesses } from "../../../platform/index.ts";
 import {
   changedResources,
   restoreAll,
@@ -13,7 +13,6 @@ import {
   type UndoContext,
 } from "../../../undoing/index.ts";
 import { keyPermission, saysOfKeys } from "../../undo-records.ts";
-import { saysOfDisks } from "./termination.ts";
 
 export const stoppedRecord = z.strictObject({
   instances: z.array(
@@ -42,8 +41,7 @@ export const stopPermissions = [
 export const pendingWithinMs = 60_000;
 
 /** What a machine loses by being stopped; appended to the text about starting it again. */
-export const lostByStopping =
-  "; instance store data is lost, and the public address changes unless it is an Elastic IP";
+export const lostByStopping = "; the public address changes unless it is an Elastic IP";
 
 const gone: readonly string[] = ["shutting-down", "terminated"];
 
@@ -91,7 +89,7 @@ export function saysOfStopping(
     ),
   ];
   const attached = volumes.filter(({ attachment }) => instances.some(({ id }) => id === attachment?.instanceId));
-  return `stop ${names(instances)} (${clauses.join("; ")}${saysOfDisks(replaced)})${lostByStopping}${saysOfKeys(attached)}`;
+  return `stop ${names(instances)} (${clauses.join("; ")})${lostByStopping}${saysOfKeys(attached)}`;
 }
 
 /** Why these instances can't take ownership tags. */
@@ -148,9 +146,10 @@ export function startByHand(
   { environment, isPending }: ByHandContext,
 ): string[] {
   const pending = instances.filter(({ id }) => isPending(id));
-  return [...Map.groupBy(pending, ({ id, replaced }) => replaced && id).values()].map((some) =>
-    awsCommand(environment, "ec2", "start-instances", "--instance-ids", ...some.map(({ id }) => id)),
-  );
+  const together = [...Map.groupBy(pending, ({ id, replaced }) => replaced && id).values()];
+  return together
+    .flatMap((some) => batchesOf("ec2 instances", some))
+    .map((some) => awsCommand(environment, "ec2", "start-instances", "--instance-ids", ...some.map(({ id }) => id)));
 }
 
 /** EC2 accepts a start by credentials that may not use a volume's key, and then stops the machine again. */

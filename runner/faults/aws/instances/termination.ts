@@ -1,6 +1,5 @@
 import {
   commandLines,
-  dataVolumes,
   forEachConcurrently,
   listed,
   messageOf,
@@ -11,8 +10,8 @@ import {
   type Target,
 } from "../../../core/index.ts";
 import { isOutOfService, type ActiveCheck, type InjectContext, type ObserveContext } from "../../../kinds/index.ts";
-import { awsCommand, codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
-import type { Environment } from "../../../environment/index.ts";
+import { codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
+import { modifyCommand, volumesLostToo } from "./lost-disks.ts";
 
 /** What a group must be able to do to replace a terminated machine. */
 const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];
@@ -53,10 +52,10 @@ export const termination = {
     ];
     const heals =
       instances.length === 1 ? "its Auto Scaling Group replaces it" : "their Auto Scaling Groups replace them";
-    return `kill ${names(instances)} (${call}, not undone: ${healing.join("; ") || heals}${saysOfDisks(instances)})`;
+    return `kill ${names(instances)} (${call}, not undone: ${healing.join("; ") || heals})`;
   },
 
-  /** Why these instances can't be terminated, or would take data with them. */
+  /** Why these instances can't be terminated, or would take data with them that no consent covers. */
   async objections(instances: readonly Instance[], world: World): Promise<string[]> {
     return [
       ...(await protectedOnes(instances, ["disableApiTermination", "disableApiStop"], world)),
@@ -193,49 +192,6 @@ export async function protectedOnes(
     const { from, lift } = protections[protection];
     return `${shortName(name)} is protected from ${from}; select other instances, or remove the protection with:${commandLines(modifyCommand(world.environment, id, lift))}`;
   });
-}
-
-function modifyCommand(environment: Environment, id: string, ...change: readonly string[]): string {
-  return awsCommand(environment, "ec2", "modify-instance-attribute", "--instance-id", id, ...change);
-}
-
-/** The command that sets whether the volume at a device is deleted with its instance. */
-export function deleteOnTerminationCommand(
-  environment: Environment,
-  id: string,
-  device: string,
-  value: boolean,
-): string {
-  const mappings = JSON.stringify([{ DeviceName: device, Ebs: { DeleteOnTermination: value } }]);
-  return modifyCommand(environment, id, "--block-device-mappings", mappings);
-}
-
-/** A disk from the image or launch template of a machine that gets replaced: its replacement has a new one. */
-function isDisposable({ isFromLaunch }: Instance["volumes"][number], instance: Instance): boolean {
-  return isFromLaunch === true && (instance.group ?? poolOf(instance)) !== undefined;
-}
-
-/** A clause to append, on the disks besides the root that are deleted with these instances; empty if there are none. */
-export function saysOfDisks(instances: readonly Instance[]): string {
-  const disks = instances.flatMap((one) =>
-    dataVolumes(one).filter((disk) => disk.deleteOnTermination && isDisposable(disk, one)),
-  );
-  const devices = [...new Set(disks.map(({ device }) => device))];
-  return devices.length === 0 ? "" : `; this also deletes ${devices.join(", ")}, from the image or launch template`;
-}
-
-/** Data volumes that would be deleted with their instance. */
-export function volumesLostToo(instances: readonly Instance[], environment: Environment): string[] {
-  return instances.flatMap((instance) =>
-    dataVolumes(instance)
-      .filter((volume) => volume.deleteOnTermination && !isDisposable(volume, instance))
-      .map(
-        (volume) =>
-          `${shortName(instance.name)}: its data volume ${volume.id} (${volume.device}) has DeleteOnTermination: true and would ` +
-          `be deleted with ${instance.id}; set it to false with:` +
-          commandLines(deleteOnTerminationCommand(environment, instance.id, volume.device, false)),
-      ),
-  );
 }
 
 /** Lists the short names of machines or other resources, and only counts those after the first few. */

@@ -8,6 +8,7 @@ import {
   poolOf,
   Refused,
   shortName,
+  type Damage,
   type Instance,
   type Inventory,
 } from "../../../core/index.ts";
@@ -20,7 +21,8 @@ import {
   whyUnstoppable,
   type StoppedInstance,
 } from "../instances/stopped-instances.ts";
-import { protectedOnes, saysOfDisks, termination } from "../instances/termination.ts";
+import { lostDisks } from "../instances/lost-disks.ts";
+import { protectedOnes, termination } from "../instances/termination.ts";
 import { refillsElsewhere } from "../groups/zone-exclusion.ts";
 import { hasPower } from "./zone-starts.ts";
 
@@ -50,6 +52,7 @@ interface MachinesPlan {
   readonly says: readonly string[];
   readonly saysOfLeftOut: string | undefined;
   readonly objections: readonly string[];
+  readonly damage: readonly Damage[];
 }
 
 /**
@@ -86,6 +89,7 @@ export async function planMachines(
     lost: instancesOf(fates),
     stopped: stopped.map(({ instance, isDestroyed }) => stoppedEntry(instance, isDestroyed)),
     keptBy,
+    damage: lostDisks(instancesOf(fates.filter(({ isDestroyed }) => isDestroyed)), instancesOf(stopped)),
     says: describe(fates, keptBy, how, inventory),
     saysOfLeftOut:
       leftOut.length === 0
@@ -132,7 +136,7 @@ function describe(fates: readonly Fate[], keptBy: readonly string[], how: PowerO
   return [
     stopped.length > 0 && saysOfStopping(instancesOf(stopped), replaced, inventory, { shutdown: false }),
     killed.length > 0 &&
-      `kill ${killed.map(({ name }) => shortName(name)).join(", ")} (${why}TerminateInstances without an OS shutdown, not undone${saysOfDisks(killed)})`,
+      `kill ${killed.map(({ name }) => shortName(name)).join(", ")} (${why}TerminateInstances without an OS shutdown, not undone)`,
     keptBy.length > 0 &&
       `suspend ${healthProcesses.join(" and ")} of ${keptBy.map(shortName).join(", ")} until the stopped machines are back`,
     otherPools.size > 0 &&

@@ -15,6 +15,7 @@ import {
   stopTargets,
 } from "../instances/stopped-instances.ts";
 import { protectedGroups, protectionPermissions, resumeWithinMs, suspensionPermissions } from "../groups/suspension.ts";
+import { distinctLosses } from "../instances/lost-disks.ts";
 import { checkStates, termination } from "../instances/termination.ts";
 import {
   checkExcluded,
@@ -99,6 +100,7 @@ export default defineFault({
       ),
       says: `cut the power to ${zone}: ${steps.filter(Boolean).join("; ")}`,
       ...groups.plan,
+      damage: distinctLosses([...machines.damage, ...groups.damage]),
       ...(guarded.length > 0 && { groups: guarded.map(({ name }) => name) }),
       ...(stopped.length > 0 &&
         lost.some(({ state }) => state === "pending") && { waitsMs: pendingWithinMs + (groups.plan.waitsMs ?? 0) }),

@@ -17,6 +17,7 @@ import {
 } from "../../../kinds/index.ts";
 import { inPod, type PodMember, type World } from "../../../platform/index.ts";
 import { podKilling, seenToEnd } from "../../kubernetes/objects/pods.ts";
+import { lostDisks } from "../../aws/instances/lost-disks.ts";
 import { checkStates, termination } from "../../aws/instances/termination.ts";
 import { preflightDeletions } from "../../kubernetes/objects/dry-runs.ts";
 
@@ -69,6 +70,7 @@ export default defineFault({
         ...(instances.length > 0 ? [termination.says(instances, inventory)] : []),
         ...(pods.length > 0 ? [podKilling.says(pods, 0)] : []),
       ].join("; "),
+      damage: lostDisks(instances),
       objections: [
         ...inPods.objections,
         ...(instances.length > 0 ? await termination.objections(instances, world) : []),

@@ -14,6 +14,7 @@ import {
   targetOf,
 } from "../../../kinds/index.ts";
 import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
+import { lostDisks } from "../../aws/instances/lost-disks.ts";
 import { checkStates, termination } from "../../aws/instances/termination.ts";
 
 /** The API is not notified: the node just stops renewing its lease. */
@@ -53,6 +54,7 @@ export default defineFault({
         ...pods.map(podTarget).sort(byName),
       ],
       says: `${termination.says(instances, inventory)}: node ${picked.map(({ name }) => name).join(", ")} with ${count(pods.length, "pod")}`,
+      damage: lostDisks(instances),
       objections: [
         ...managedObjections(autoMode.map(({ name }) => ({ name, managedBy: eksOperator }))),
         ...unlisted.filter((node) => !autoMode.includes(node)).map((node) => noMachine(node.name, node.instanceId)),

@@ -26,7 +26,7 @@ describe("fis-experiment", () => {
     const [one, plan] = await planned(fisExperiment, spec);
     assert.match(
       plan.says,
-      /^start an AWS FIS experiment from EXT1a2b3c4d5e6f7: stop 2 of peer-4, peer-5, peer-6 \(undone by stopping it, which can't be tested in advance, and starting the instances again if they still exist; Auto Scaling treats .*\); instance store data is lost, and the public address changes unless it is an Elastic IP$/,
+      /^start an AWS FIS experiment from EXT1a2b3c4d5e6f7: stop 2 of peer-4, peer-5, peer-6 \(undone by stopping it, which can't be tested in advance, and starting the instances again if they still exist; Auto Scaling treats .*\); the public address changes unless it is an Elastic IP$/,
     );
     assert.deepEqual(
       plan.targets.map(({ id }) => id),

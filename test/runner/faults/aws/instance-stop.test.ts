@@ -21,9 +21,9 @@ describe("instance-stop", () => {
     aws.instances.get("i-2")!.volumes = [
       { id: "vol-2", device: "/dev/xvdb", deleteOnTermination: true, isFromLaunch: true },
     ];
-    assert.match((await plan(peer2)).says, /also deletes \/dev\/xvdb/);
+    assert.equal((await plan(peer2)).damage?.[0]?.loss, "disk/peer-2/xvdb");
     aws.groups.delete("peer-2");
-    assert.doesNotMatch((await plan(peer2)).says, /also deletes/);
+    assert.equal((await plan(peer2)).damage, undefined);
   });
 
   it("expects it to survive if its group can't replace it, and says what is still lost", async () => {
@@ -31,10 +31,7 @@ describe("instance-stop", () => {
     one.aws.groups.get("peer-2")!.suspended = ["HealthCheck", "ReplaceUnhealthy"];
     const { targets, says } = await one.plan(peer2);
     assert.equal(targets[0]!.survives, true);
-    assert.match(
-      says,
-      /\(StopInstances; started again afterwards\); instance store data is lost, and the public address changes/,
-    );
+    assert.match(says, /\(StopInstances; started again afterwards\); the public address changes/);
   });
 
   it("has to move the role of a machine that its group replaces", async () => {

@@ -100,14 +100,16 @@ describe("instance-terminate", () => {
     assert.deepEqual((await one.plan(peer2)).objections, []);
   });
 
-  it("lets a disk from the image go with a machine that is replaced, but not with one that isn't", async () => {
+  it("asks for consent to lose a disk from the image if the machine is replaced, and objects if it isn't", async () => {
     const { aws, plan } = underTest(instanceTerminate);
     aws.instances.get("i-2")!.volumes = [
       { id: "vol-2", device: "/dev/xvdb", deleteOnTermination: true, isFromLaunch: true },
     ];
-    const { objections, says } = await plan(peer2);
+    const { objections, damage } = await plan(peer2);
     assert.deepEqual(objections, []);
-    assert.match(says, /also deletes \/dev\/xvdb/);
+    assert.deepEqual(damage, [
+      { loss: "disk/peer-2/xvdb", says: "terminating a machine of group peer-2 deletes its data disk /dev/xvdb" },
+    ]);
     aws.groups.delete("peer-2");
     aws.instances.get("i-2")!.tags = {};
     assert.match((await plan(peer2)).objections.join(), /its data volume vol-2/);

@@ -26,6 +26,18 @@ describe("an EC2 instance", () => {
     );
   });
 
+  it("has instance store if its type does", async () => {
+    const Instances = ["m5.large", "m5d.large", "i4i.large"].map((InstanceType) => ({
+      InstanceId: InstanceType,
+      InstanceType,
+    }));
+    const found = await ec2Behind({ send: async () => ({ Reservations: [{ Instances }] }) }).instances();
+    assert.deepEqual(
+      found.map(({ hasInstanceStore }) => hasInstanceStore),
+      [undefined, true, true],
+    );
+  });
+
   it("is stopped with SkipOsShutdown only if that is asked for", async () => {
     const sent: object[] = [];
     const ec2 = ec2Behind({ send: async ({ input }: { input: object }) => sent.push(input) });
