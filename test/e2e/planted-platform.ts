@@ -212,6 +212,7 @@ export async function plantedPlatform() {
       optIn: { labels: { drills: "allowed" } },
       limits: { pods: 3 },
       traffic: { hosts: ["127.0.0.1", "*.shop.svc"], maxRate: "200/s", maxRequests: 9_000_000 },
+      observers: {},
       // No name is looked up beyond this machine.
       dns: { server: service },
       survey: environment.survey,
