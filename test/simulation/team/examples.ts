@@ -144,6 +144,8 @@ export const examples = {
     [job([suspend], { retryAfterMs: [1_000, 1_000, 1_000] })],
     [],
     {
+      // With this seed, enough answers arrive for the run to take both places of its lock.
+      seed: 5,
       store: { maxLatencyMs: 50, lostShare: 0.1 },
       timer: { everyMs: 5_000, ...fastClock },
     },
