@@ -162,9 +162,10 @@ function keep(input: LockInput, own: LockRecord): Lock {
     async mayBreak(untagged = []) {
       const mayBeDown = announced !== undefined && store.isOnPlatform;
       announced = [...untagged];
+      const renewal = renew();
       // An earlier fault may have taken the platform down. The next renewal that gets through then writes the list.
-      if (mayBeDown) return void (await briefly(renew(), clock));
-      const now = await renew();
+      if (mayBeDown && (await briefly(renewal, clock)) !== undefined) return;
+      const now = await renewal;
       if (!now || !isSameHolder(now, own))
         throw new Refused([`the lock of the environment was taken from this run (${store.where})`]);
       heedStop(now);

@@ -154,7 +154,8 @@ describe("a drill in a protected environment", () => {
   for (const [form, ms] of certainAfter)
     it(`ends the outage once ${JSON.stringify(form)} is lost, although the drill says not to`, async () => {
       const service = new Service();
-      const faults = [fault, { ...fault, id: "later", at: 20_000, for: 1_000 }];
+      // A later fault would make the drill longer, and a share certain later.
+      const faults = form.availability ? [fault] : [fault, { ...fault, id: "later", at: 20_000, for: 1_000 }];
       const drill = { undoEarly: false, limits: { quorumLoss: "expected" as const }, faults, slos: [slo(form)] };
       const { verdict, downMs } = await ran(drill, { isProtected: true, service });
       assertBetween(downMs, ms, ms + 3_000);
