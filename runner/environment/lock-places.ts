@@ -1,6 +1,7 @@
 // Where an environment's lock is kept. Unless the file chooses a place, each platform that has one keeps its own, so
 // that two files agree on it without knowing of each other.
 import type { Environment } from "./environment.ts";
+import { defaultLockFolder } from "./store-settings.ts";
 
 type Chosen = NonNullable<Environment["lock"]>;
 export type LeasePlace = NonNullable<Chosen["lease"]>;
@@ -24,7 +25,6 @@ export interface LockSettings {
 
 /** Every cluster has this namespace, and unlike in kube-system, no controller's leadership depends on its Leases. */
 const defaultLease: LeasePlace = { namespace: "default", name: "firedrill" };
-export const defaultLockFolder = "/var/lib/firedrill";
 
 /** A lab exists on one machine, so a file there is all that it needs. */
 export function usesDefaultLock({ lock, store, enter }: LockSettings): boolean {

@@ -1,7 +1,6 @@
 import { z } from "zod";
 import { awsSchema } from "./aws-settings.ts";
 import { keys, optionalText } from "./keys.ts";
-import { defaultLockFolder } from "./lock-places.ts";
 
 const bucketUrl = /^s3:\/\/([a-z\d][a-z\d.-]{1,61}[a-z\d])((?:\/(?!\.\.?(?:\/|$))[\w.=+@-]+)*)\/?$/;
 
@@ -45,6 +44,8 @@ export const storeSchema = z.union(
       "give s3://bucket/prefix, the absolute path of a shared folder, or { url, region, endpoint, profile, credentials: { accessKeyId, secretAccessKey }, encryption, kmsKeyId }",
   },
 );
+
+export const defaultLockFolder = "/var/lib/firedrill";
 
 export const sshLockSchema = z.strictObject({
   host: z

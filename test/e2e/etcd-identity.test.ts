@@ -14,7 +14,7 @@ const fieldOf = (endpoint: string, name: string): string =>
   new RegExp(`"${name}" : (\\d+)`).exec(etcdctl(endpoint, "endpoint", "status", "-w", "fields"))![1]!;
 
 /** Three members, and a drill whose command lasts until the test has done something to them. */
-async function setUp(probe: string) {
+async function setUp(probe: string, more: object = {}) {
   const flags: string[] = [];
   const etcd = await startLocalEtcd(3, { flags });
   afterTest(() => etcd.close());
@@ -31,6 +31,7 @@ async function setUp(probe: string) {
       },
     },
     ...openMachines,
+    ...more,
   };
   const drill = {
     name: "identity",
@@ -133,7 +134,8 @@ describe("an etcd that answers after a fault", function () {
     });
 
   it("has not recovered if it is corrupt, and refuses the next drill", async () => {
-    const { etcd, start, runWhile } = await setUp("etcd-quorum");
+    // A corrupt etcd would keep the first run's lock, which refuses the next drill before the guard does.
+    const { etcd, start, runWhile } = await setUp("etcd-quorum", { lock: { file: "lock" } });
     const ended = await runWhile(() => raiseCorrupt(etcd.endpoints[0]!));
     expectEnded(4, ["run"], ended);
     assert.match(ended.stdout, /etcd has raised the alarm CORRUPT/);

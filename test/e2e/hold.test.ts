@@ -83,11 +83,7 @@ describe("an environment on hold", function () {
     const [hold, release] = /^(echo .*firedrill\.dev\/hold[^]*?)\n(kubectl .*firedrill\.dev\/hold-).*$/m
       .exec(textAt(root, "docs/reference/teams.md"))!
       .slice(1) as [string, string];
-    await shell("kubectl create namespace firedrill");
-    service.environment({
-      ...(await sectionsFor(server)),
-      lock: { lease: { namespace: "firedrill" } },
-    });
+    service.environment(await sectionsFor(server));
     const run = await breaking();
     await shell(hold);
     assert.match((await run.ended).stdout, /the environment was put on hold: incident 42/);
@@ -101,7 +97,7 @@ describe("an environment on hold", function () {
       /only applies to this machine/,
     );
     assert.match(
-      (await shell("kubectl -n firedrill get lease firedrill -o yaml")).stdout,
+      (await shell("kubectl -n default get lease firedrill -o yaml")).stdout,
       /firedrill\.dev\/hold: .*incident 43/,
     );
     await service.expect(0, "stop", "--release", ...env);

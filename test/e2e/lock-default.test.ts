@@ -1,6 +1,7 @@
 // The lock that nobody has configured, between people who share nothing but the platform.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
+import { once } from "node:events";
 import { Etcd3 } from "etcd3";
 import { realClock } from "../../runner/core/index.ts";
 import { addHold, localLockOf, releaseHolds, stopHolder } from "../../runner/recovery/index.ts";
@@ -89,8 +90,9 @@ describe("the default lock, on a real cluster", function () {
       await lock.mayBreak([{ fault: "repeat", byHand: "" }]);
       assert.equal(lock.ended.aborted, false);
       await assert.rejects(takeIn(lockOf(files.both, here), "sweep-1", { restoring: true }), /is in progress/);
-      lock.ended.addEventListener("abort", () => void lock.leave());
+      const leaving = once(lock.ended, "abort").then(() => lock.leave());
       const { outcome } = await stopHolder({ store: localLockOf(store)!, clock: realClock, by: "ada" });
+      await leaving;
       assert.equal(outcome.code, "left");
       const undo = await takeIn(lockOf(files.both, here), "run-1", { restoring: true, undoing: true });
       server.etcd.resume(0);

@@ -230,10 +230,7 @@ describe("an environment file in the cluster", () => {
     const environment = environmentSchema.parse(parse(made));
     const { kubernetes, watchdog, enter } = environment;
     assert.deepEqual(kubernetes, { kubeconfig: "in-cluster", context: "in-cluster", clusterUid: "u" });
-    assert.deepEqual(
-      lockLeases(environment).map(({ namespace }) => namespace),
-      ["default", "ops"],
-    );
+    assert.partialDeepStrictEqual(lockLeases(environment), [{ namespace: "default" }, { namespace: "ops" }]);
     assert.equal(parse(environmentInCluster(`${text}store: /a`, where)).lock.lease.namespace, "ops");
     assert.deepEqual(watchdog, { job: { namespace: "ops", image: "firedrill:1", serviceAccount: "firedrill" } });
     assert.equal(enter, undefined);

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
+import { once } from "node:events";
 import { hostname } from "node:os";
 import { recoveryWords as words } from "../../../../reports/words/left-runs.ts";
 import { realClock } from "../../../../runner/core/index.ts";
@@ -82,9 +83,10 @@ for (const where of ["on one machine", "in a store"])
 
     it("pass on a stop request, and its answer", async () => {
       const running = await takeIn(lock(wide), "run-1");
-      running.ended.addEventListener("abort", () => void running.release());
+      const releasing = once(running.ended, "abort").then(() => running.release());
       const [held] = await holdersOf(lock(narrow), realClock);
       const { outcome } = await stopHolder({ store: held!.store, clock: realClock, by: "kim" });
+      await releasing;
       assert.equal(outcome.code, "stopped");
     });
 
