@@ -1,4 +1,4 @@
-import type { ManagedResource } from "./managed.ts";
+import type { Target } from "./shapes.ts";
 
 /** The platform as its APIs report it at one moment. */
 export interface Inventory {
@@ -17,7 +17,7 @@ export interface Inventory {
    */
   readonly machines?: readonly Instance[];
   /** The ECS tasks that run on EC2 instances; absent if they weren't read. */
-  readonly hostedTasks?: readonly ManagedResource[];
+  readonly hostedTasks?: readonly { readonly host: string; readonly task: Target }[];
   /** If IAM denied reading the tasks: the ids of the instances that may have some. */
   readonly tasksHiddenOn?: readonly string[];
   /** The environment lists machines, and `machines` is absent for want of `reach`. For messages. */

@@ -2,16 +2,7 @@
  * Everything that a fault would take down, whatever its kind: its targets and bystanders, and the nodes, pods and ECS
  * tasks on their machines. The limits, `deny`, the opt-in and the plan's blast radius all read this one set.
  */
-import {
-  managedTarget,
-  type Cluster,
-  type FaultPlan,
-  type Inventory,
-  type Node,
-  type PlannedFault,
-  type Pod,
-  type Target,
-} from "../core/index.ts";
+import type { Cluster, FaultPlan, Inventory, Node, PlannedFault, Pod, Target } from "../core/index.ts";
 import { isOwnPod, isNodeOf, machinesIn, nodeTarget, podTarget, targetOf } from "../kinds/index.ts";
 import { isTerminalPhase } from "../kubernetes-model/index.ts";
 
@@ -120,7 +111,7 @@ function dependents(target: Target, fault: FaultPlan, inventory: Inventory): Har
   const onHost = [
     ...nodes.map(nodeTarget),
     ...nodes.flatMap((node) => podsOn(node, cluster!)).map(podTarget),
-    ...hostedTasks.filter((task) => task.host === host.id).map(managedTarget),
+    ...hostedTasks.flatMap((one) => (one.host === host.id ? one.task : [])),
   ];
   const isDown = (one: Target): boolean => takesHost(target, fault) || fault.podsHit?.includes(one.id) === true;
   // A fault on a whole machine affects all that runs there. One on a process doesn't affect the process's neighbours.

@@ -2,7 +2,6 @@ import { suggest } from "../../scenarios/nearest.ts";
 import type { Scenario } from "../../scenarios/schema.ts";
 import { isWall } from "../../scenarios/values.ts";
 import {
-  advice,
   asRefusals,
   withCommandsLast,
   exitCodes,
@@ -14,10 +13,9 @@ import {
   type Expectation,
   type Inventory,
   type Plan,
-  type PlannedFault,
   type Refusal,
 } from "../core/index.ts";
-import { wallsOf, whyTooLong, type Environment } from "../environment/index.ts";
+import { wallsOf } from "../environment/index.ts";
 import { needsOf, type Kinds } from "../kinds/index.ts";
 import {
   askAws,
@@ -30,7 +28,7 @@ import {
   type World,
 } from "../platform/index.ts";
 import { mayStandIn } from "./own-place.ts";
-import { fingerprint, isSameFault, whyNotApproved, type GivenApproval } from "./approval.ts";
+import { fingerprint, whyNotApproved, type GivenApproval } from "./approval.ts";
 import { brokerCaveats } from "./broker-caveats.ts";
 import { longestDrillMs, withLag } from "./calendar.ts";
 import { claimRefusals } from "./claims.ts";
@@ -47,10 +45,11 @@ import { optedInWarnings } from "./plan.ts";
 import { proposeLimits } from "./propose-limits.ts";
 import { safeguardRefusals } from "./safeguards.ts";
 import { quorumSum } from "./quorum.ts";
+import { responseRefusals } from "./response-guard.ts";
 import { needsWholeRegion } from "./scope.ts";
 import { preflightProbes } from "./preflight.ts";
 import { planDrill, type Unmeasured } from "./resolve-probes.ts";
-import { asksForPods, namespacesHit, targetPolicyRefusals } from "./target-policy.ts";
+import { asksForPods, namespacesHit } from "./target-policy.ts";
 import { durationWarnings } from "./fault-duration.ts";
 import { mayHitMachines } from "./host-needs.ts";
 import { instancesByAction } from "./instances-by-action.ts";
@@ -401,40 +400,4 @@ export async function patiently<T>(
       });
     }
   }
-}
-
-interface ResponseGuardInput {
-  readonly scenario: Scenario;
-  readonly environment: Environment;
-  readonly responses: readonly PlannedFault[];
-  /** The inventory from before anything was broken: a response has to go out while half the platform is down. */
-  readonly inventory: Inventory;
-  readonly approved?: Plan | undefined;
-}
-
-/** Why these responses are refused. They remove nothing, so no blast radius limit applies. Empty: go ahead. */
-export function responseRefusals({
-  scenario,
-  environment,
-  responses,
-  inventory,
-  approved,
-}: ResponseGuardInput): Refusal[] {
-  return responses.flatMap((response) => {
-    const { id, says, objections } = response;
-    const was = approved?.responses?.find((one) => one.id === id);
-    const isApproved = approved === undefined || (was !== undefined && isSameFault(was, response));
-    const changed = `response ${id} no longer matches what was approved: it would now ${says}; approved: ${was?.says ?? "no such response"}; look again: ${advice("plan")}`;
-    return [
-      ...asRefusals("environment", isApproved ? [] : [changed]),
-      ...asRefusals("objection", objections, { kind: "response", id }),
-      ...asRefusals("target", tooLong(id, scenario, environment)),
-      ...asRefusals("target", targetPolicyRefusals(response, environment, inventory, `response ${id} would change`)),
-    ];
-  });
-}
-
-function tooLong(id: string, { respond = [] }: Scenario, environment: Environment): string[] {
-  const why = whyTooLong(respond.find((one) => one.id === id)?.for, "for", environment);
-  return why === undefined ? [] : [`response ${id} would ${why}`];
 }

@@ -1,5 +1,5 @@
 /** The ECS tasks on EC2 instances, which go down with those. */
-import type { Instance, Inventory } from "../core/index.ts";
+import { managedTarget, type Instance, type Inventory } from "../core/index.ts";
 import type { Environment } from "../environment/index.ts";
 import { isDenied, isNotServed } from "./aws/index.ts";
 import type { World } from "./world.ts";
@@ -23,7 +23,9 @@ export async function readHostedTasks(
   if (hosts.length === 0) return {};
   try {
     const tasks = await (await world.ecs()).list(signal);
-    return { hostedTasks: tasks.filter(({ host }) => host !== undefined) };
+    return {
+      hostedTasks: tasks.flatMap((one) => (one.host === undefined ? [] : { host: one.host, task: managedTarget(one) })),
+    };
   } catch (error) {
     if (isDenied(error)) return { tasksHiddenOn: hosts.map(({ id }) => id) };
     if (isNotServed(error)) return {};
