@@ -312,3 +312,4 @@ export {
   type ReleaseFailure,
   type TeardownStep,
 } from "./teardown.ts";
+export { disksLostIfReplaced, distinctLosses, isRecreated, lostDisks } from "./lost-disks.ts";

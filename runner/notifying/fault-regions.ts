@@ -50,7 +50,11 @@ export class FaultRegions {
       case "fault.failed":
         return this.#begin(entry.fault, entry);
       case "fault.undone":
-        return this.#end(entry.fault, entry, entry.verified ? "undone" : "not-undone");
+        return this.#end(
+          entry.fault,
+          entry,
+          entry.leftToPlatform ? "no-undo" : entry.verified ? "undone" : "not-undone",
+        );
       case "run.ended":
         for (const [id, { state }] of this.#regions)
           if (state === "in-force" || state === "not-undone") this.#end(id, entry, "not-undone");

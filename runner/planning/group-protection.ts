@@ -1,11 +1,12 @@
 // Which machines of a drill their Auto Scaling Groups may replace, and which it protects from that.
 import type { FaultSpec, Scenario } from "../../scenarios/schema.ts";
 import {
-  dataVolumes,
+  disksLostIfReplaced,
   isInForceFor,
   listed,
   shortName,
   slotsOf,
+  type Instance,
   type Inventory,
   type Plan,
   type PlannedFault,
@@ -14,6 +15,7 @@ import {
 } from "../core/index.ts";
 import { protectedGroups, type Kinds } from "../kinds/index.ts";
 import { replacingProcesses } from "../platform/index.ts";
+import type { DamageBy } from "./damage.ts";
 
 interface Planned {
   readonly scenario: Scenario;
@@ -38,8 +40,11 @@ export function withProtection(inventory: Inventory, spec: FaultSpec, { scenario
   return { ...inventory, groups };
 }
 
-/** Names the machines that are meant to outlive a fault, but which their groups may terminate meanwhile. */
-export function replacementWarnings({ scenario, faults, kinds }: Planned, inventory: Inventory): string[] {
+/** The machines that are meant to outlive each fault, but which their groups may terminate meanwhile. */
+function mayBeReplaced(
+  { scenario, faults, kinds }: Planned,
+  inventory: Inventory,
+): { readonly id: string; readonly machines: readonly Instance[] }[] {
   return faults.flatMap((fault, index) => {
     const spec = scenario.faults.find(({ id }) => id === fault.id)!;
     const { groups } = withProtection(inventory, spec, { scenario, faults: faults.slice(0, index + 1), kinds });
@@ -56,12 +61,29 @@ export function replacementWarnings({ scenario, faults, kinds }: Planned, invent
       groups.flatMap(({ members }) => members.flatMap((one) => (one.lifecycle === "Standby" ? [] : one.instanceId))),
     );
     const machines = inventory.instances.filter(({ id }) => ids.has(id) && serving.has(id));
-    if (machines.length === 0) return [];
-    const names = listed([...new Set(machines.map(({ name }) => shortName(name)))], 4);
-    const volumes = machines.flatMap(dataVolumes).flatMap((one) => (one.deleteOnTermination ? one.id : []));
-    const loss = volumes.length === 0 ? "" : `, which deletes the data on ${listed(volumes, 4)}`;
-    return `fault ${fault.id}: Auto Scaling may terminate and replace ${names} on a failed health check${loss}; to prevent that, begin with an asg-suspend of HealthCheck and ReplaceUnhealthy`;
+    return machines.length === 0 ? [] : [{ id: fault.id, machines }];
   });
+}
+
+const toPrevent = "to prevent that, begin with an asg-suspend of HealthCheck and ReplaceUnhealthy";
+
+/** Names those machines. */
+export function replacementWarnings(planned: Planned, inventory: Inventory): string[] {
+  return mayBeReplaced(planned, inventory).map(({ id, machines }) => {
+    const names = listed([...new Set(machines.map(({ name }) => shortName(name)))], 4);
+    return `fault ${id}: Auto Scaling may terminate and replace ${names} on a failed health check; ${toPrevent}`;
+  });
+}
+
+/** The disks that would go with those machines. They need the same consent as if the fault terminated them itself. */
+export function replacementDamage(planned: Planned, inventory: Inventory): DamageBy[] {
+  return mayBeReplaced(planned, inventory).flatMap(({ id, machines }) =>
+    disksLostIfReplaced(machines).map(({ loss, says }) => ({
+      loss,
+      says: `Auto Scaling may replace what it hits on a failed health check (${toPrevent}), and ${says}`,
+      subject: { kind: "fault" as const, id },
+    })),
+  );
 }
 
 /** A protection can only end once the machines are known to be healthy. */

@@ -34,7 +34,7 @@ import { longestDrillMs, withLag } from "./calendar.ts";
 import { claimRefusals } from "./claims.ts";
 import { damageByFaults, damageByProbes, damageCaveats, damageInWords } from "./damage.ts";
 import { coarseWarnings } from "./decidable.ts";
-import { replacementWarnings, unreadableHealthChecks } from "./group-protection.ts";
+import { replacementDamage, replacementWarnings, unreadableHealthChecks } from "./group-protection.ts";
 import { endOfCredentials, lacksAtEtcd, type InstancesFor, type Lacks } from "./doctor.ts";
 import { demandsOf, etcdDemandsOf, footprints, forAllAddresses, loadWarnings } from "./traffic.ts";
 import { currentRefusals } from "./edited-policy.ts";
@@ -218,6 +218,7 @@ export async function prepare(input: {
   const otherDamage = [
     ...damageByFaults(plan.responses ?? [], "response"),
     ...damageByProbes(scenario, kinds, inventory),
+    ...replacementDamage({ scenario, faults: plan.faults, kinds }, inventory),
   ];
   const allDamage = [...damageByFaults(plan.faults), ...otherDamage];
   const propose = () => proposeLimits({ scenarios: [written], world, kinds, inventory, identity, seed });

@@ -100,7 +100,7 @@ function faultSpan(
     },
     events: injectedMs === null ? [] : [{ name: "injected", atMs: wallMs(injectedMs), attributes: {} }],
     ...(failed === undefined ? {} : { failed }),
-    children: undone ? [undoSpan(run, id, undone, wallMs)] : [],
+    children: undone && !undone.leftToPlatform ? [undoSpan(run, id, undone, wallMs)] : [],
   };
 }
 

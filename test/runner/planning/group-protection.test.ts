@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Scenario } from "../../../scenarios/schema.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { awsWorld, drillOf, kinds, plainProbes, prepared } from "./prepared.ts";
+import { wideLimits } from "../../open-policy.ts";
 
 const select = { names: ["peer-2"] };
 const keep = { id: "keep", kind: "asg-suspend", processes: ["HealthCheck"], for: 20_000, select };
@@ -12,11 +13,17 @@ const [reboot, isolate, stop] = ["instance-reboot", "instance-isolate", "instanc
 })) as [object, object, object];
 const balanced = { healthCheckedBy: ["arn:web"] };
 
-async function plan(faults: readonly object[], group: object, { deletesData = false } = {}) {
+async function plan(
+  faults: readonly object[],
+  group: object,
+  { deletesData = false, allowLoss = [] as string[] } = {},
+) {
   const aws = new FakeAws();
   Object.assign(aws.groups.get("peer-2")!, group);
   Object.assign(aws.instances.get("i-2")!.volumes[0]!, { deleteOnTermination: deletesData });
-  const { refusals, warnings = [] } = await prepared(awsWorld({}, aws), {
+  const { kubernetes: _, ...onAws } = aws.world().environment;
+  const environment = { ...onAws, optIn: { tags: { role: "*" } }, limits: wideLimits, allowLoss };
+  const { refusals, warnings = [] } = await prepared(awsWorld({ environment }, aws), {
     scenario: drillOf(faults as Scenario["faults"]),
     kinds: { faults: kinds.faults, probes: plainProbes },
   });
@@ -40,8 +47,11 @@ describe("the plan of a fault that a group's machine is meant to outlive", () =>
       assert.equal(/fault f: Auto Scaling may terminate and replace peer-2 /.test(warnings), warns, warnings);
     });
 
-  it("names the data volume that would go with it", async () => {
-    assert.match((await plan([reboot], {}, { deletesData: true })).warnings, /deletes the data on vol-2/);
+  it("is refused if a data volume would go with it, unless the group is suspended or that loss is allowed", async () => {
+    const deletesData = true;
+    assert.match((await plan([reboot], {}, { deletesData })).refusals, /allowLoss: \[.*disk\/peer-2\/xvdf/);
+    assert.equal((await plan([keep, reboot], {}, { deletesData })).refusals, "");
+    assert.equal((await plan([reboot], {}, { deletesData, allowLoss: ["disk/*"] })).refusals, "");
   });
 });
 

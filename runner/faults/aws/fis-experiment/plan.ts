@@ -2,6 +2,8 @@
 import { formatDuration } from "../../../../scenarios/duration.ts";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import {
+  distinctLosses,
+  lostDisks,
   advice,
   listed,
   managedTarget,
@@ -29,7 +31,7 @@ import { isReplaced, lostByStopping, stoppedEntry } from "../instances/stopped-i
 import { isInScope } from "../managed-services/managed.ts";
 import { podsIn, subnetBystanders } from "../subnets/subnet-bystanders.ts";
 import { lostByRebalancing } from "../groups/rebalancing.ts";
-import { distinctLosses, lostDisks, volumesLostToo } from "../instances/lost-disks.ts";
+import { volumesLostToo } from "../instances/data-volumes.ts";
 import { fewNames, protectedOnes, termination } from "../instances/termination.ts";
 import { breaks, lasts, onlyStopsAndReboots, scopes, stepsOf, whyRefused, type ResourceClass } from "./actions.ts";
 import { baselineOf } from "./effects.ts";

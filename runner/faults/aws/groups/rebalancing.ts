@@ -2,7 +2,8 @@
 import type { Damage, Group } from "../../../core/index.ts";
 import type { PlanContext } from "../../../kinds/index.ts";
 import { endedByRebalancing } from "../../../platform/index.ts";
-import { lostDisks, volumesLostToo } from "../instances/lost-disks.ts";
+import { volumesLostToo } from "../instances/data-volumes.ts";
+import { lostDisks } from "../../../core/index.ts";
 
 /** The disks that those machines would take with them. The guard checks that the machines themselves may be hit. */
 export async function lostByRebalancing(

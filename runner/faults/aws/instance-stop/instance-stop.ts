@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { poolOf, type Instance } from "../../../core/index.ts";
+import { lostDisks, poolOf, type Instance } from "../../../core/index.ts";
 import { defineFault, machineSelects, pickInstances, targetOf, type PlanContext } from "../../../kinds/index.ts";
 import { unlessDenied } from "../../../platform/index.ts";
 import { taggedRecord, undoWithinMs } from "../../../undoing/index.ts";
@@ -17,7 +17,7 @@ import {
   taggingObjections,
   whyUnstoppable,
 } from "../instances/stopped-instances.ts";
-import { lostDisks, volumesLostToo } from "../instances/lost-disks.ts";
+import { volumesLostToo } from "../instances/data-volumes.ts";
 import { checkStates, protectedOnes } from "../instances/termination.ts";
 
 export default defineFault({

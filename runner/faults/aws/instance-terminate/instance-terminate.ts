@@ -1,7 +1,6 @@
 import { z } from "zod";
-import { shortName } from "../../../core/index.ts";
+import { lostDisks, shortName } from "../../../core/index.ts";
 import { defineFault, pickInstances, targetOf } from "../../../kinds/index.ts";
-import { lostDisks } from "../instances/lost-disks.ts";
 import { checkOrderly, checkStates, termination } from "../instances/termination.ts";
 
 const calls = {

@@ -11,7 +11,7 @@ import {
 } from "../../../core/index.ts";
 import { isOutOfService, type ActiveCheck, type InjectContext, type ObserveContext } from "../../../kinds/index.ts";
 import { codeOf, isDenied, type Protection, type World } from "../../../platform/index.ts";
-import { modifyCommand, volumesLostToo } from "./lost-disks.ts";
+import { modifyCommand, volumesLostToo } from "./data-volumes.ts";
 
 /** What a group must be able to do to replace a terminated machine. */
 const replacing = ["Launch", "Terminate", "HealthCheck", "ReplaceUnhealthy"];

@@ -21,7 +21,7 @@ import {
   type UndoContext,
 } from "../../../undoing/index.ts";
 import { keyPermission, saysOfKeys } from "../../undo-records.ts";
-import { deleteOnTerminationCommand } from "../instances/lost-disks.ts";
+import { deleteOnTerminationCommand } from "../instances/data-volumes.ts";
 
 /** Stored on each volume, since a detached volume does not record where it was attached. */
 const left = z.strictObject({

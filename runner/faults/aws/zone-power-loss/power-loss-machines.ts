@@ -1,6 +1,7 @@
 // Which machines lose power with their zone, and which of them are stopped or terminated.
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
 import {
+  lostDisks,
   byName,
   forEachConcurrently,
   listed,
@@ -21,7 +22,6 @@ import {
   whyUnstoppable,
   type StoppedInstance,
 } from "../instances/stopped-instances.ts";
-import { lostDisks } from "../instances/lost-disks.ts";
 import { protectedOnes, termination } from "../instances/termination.ts";
 import { refillsElsewhere } from "../groups/zone-exclusion.ts";
 import { hasPower } from "./zone-starts.ts";

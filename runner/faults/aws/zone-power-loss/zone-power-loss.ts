@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { ExpectedError, withDeadline, type Instance, type Inventory } from "../../../core/index.ts";
+import { distinctLosses, ExpectedError, withDeadline, type Instance, type Inventory } from "../../../core/index.ts";
 import type { Select } from "../../../../scenarios/select.ts";
 import { defineFault, matchGroups, targetOf } from "../../../kinds/index.ts";
 import { taggedRecord } from "../../../undoing/index.ts";
@@ -15,7 +15,6 @@ import {
   stopTargets,
 } from "../instances/stopped-instances.ts";
 import { protectedGroups, protectionPermissions, resumeWithinMs, suspensionPermissions } from "../groups/suspension.ts";
-import { distinctLosses } from "../instances/lost-disks.ts";
 import { checkStates, termination } from "../instances/termination.ts";
 import {
   checkExcluded,

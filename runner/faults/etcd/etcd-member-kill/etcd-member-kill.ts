@@ -1,6 +1,6 @@
 import { z } from "zod";
 import type { Select } from "../../../../scenarios/select.ts";
-import { ExpectedError, type Inventory, type Target } from "../../../core/index.ts";
+import { lostDisks, ExpectedError, type Inventory, type Target } from "../../../core/index.ts";
 import {
   byMemberId,
   defineFault,
@@ -17,7 +17,6 @@ import {
 } from "../../../kinds/index.ts";
 import { inPod, type PodMember, type World } from "../../../platform/index.ts";
 import { podKilling, seenToEnd } from "../../kubernetes/objects/pods.ts";
-import { lostDisks } from "../../aws/instances/lost-disks.ts";
 import { checkStates, termination } from "../../aws/instances/termination.ts";
 import { preflightDeletions } from "../../kubernetes/objects/dry-runs.ts";
 

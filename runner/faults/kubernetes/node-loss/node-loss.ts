@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { byName, count, type Instance } from "../../../core/index.ts";
+import { lostDisks, byName, count, type Instance } from "../../../core/index.ts";
 import {
   clusterOf,
   defineFault,
@@ -14,7 +14,6 @@ import {
   targetOf,
 } from "../../../kinds/index.ts";
 import { isTerminalPhase } from "../../../kubernetes-model/index.ts";
-import { lostDisks } from "../../aws/instances/lost-disks.ts";
 import { checkStates, termination } from "../../aws/instances/termination.ts";
 
 /** The API is not notified: the node just stops renewing its lease. */
