@@ -55,7 +55,12 @@ export function recoveredAfter(run: RunFacts): Bar | undefined {
     .filter((fault) => (run.run.rules >= 5 ? wasReversed(fault, run) : fault.undone))
     .filter(({ surge, healedWithinMs, effect }) => !surge && healedWithinMs === undefined && !effect?.over)
     .map(({ undone }) => exactly(undone!.atMs));
-  const last = [...ends, ...undos].reduce((a, b) => ({ min: Math.max(a.min, b.min), max: Math.max(a.max, b.max) }));
+  // A fault that was not seen to take effect can still have got its target replaced.
+  const returns = run.targets.flatMap(({ back }) => (back && back.max < Infinity ? back : []));
+  const last = [...ends, ...undos, ...returns].reduce((a, b) => ({
+    min: Math.max(a.min, b.min),
+    max: Math.max(a.max, b.max),
+  }));
   // The end of a partial outage is an estimate, whose bound can lie beyond all that the run saw.
   return { min: last.min, max: Math.max(last.min, Math.min(last.max, run.run.endMs)) };
 }

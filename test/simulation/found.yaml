@@ -1591,3 +1591,32 @@
       - { sabotage: wall-opens-on-recovery, slo: nobody gets through the wall, because: reached vault, recoveryTimeout: 40s }
       - { sabotage: wall-opens-on-recovery, slo: the rules stay as they were, because: launch-wizard-1 }
       - { sabotage: no-replacement, slo: the machine is replaced, because: We currently do not have sufficient }
+
+- shows: a machine that is replaced after a stop that was not seen counts towards the recovery
+  seed: 27
+  weather:
+    answersWithinMs: 271
+    slowShare: 0.05
+    throttledShare: 0.1
+    expiredForMs: 5000
+  hasWatchdog: true
+  platform:
+    electionMs: 1991
+    bootMs: 16262
+    launchMs: 7023
+    healthCheckMs: 52731
+    unhealed: [ 3 ]
+    deletesDisks: [ 1, 3 ]
+    late: { ms: 126009 }
+    sabotage: []
+    fleet: { role: worker, keptBy: group }
+    lateEffects: { injectionsMs: [ 17807, 13602, 25449 ] }
+  drill:
+    probes: { service: { kind: etcd-write, every: 500ms, timeout: 1s } }
+    faults:
+      - { id: f1, kind: instance-stop, for: 13s, select: { names: [ worker-1 ] } }
+      - { id: f2, kind: network-cut, peers: { role: worker }, for: 14s, select: { names: [ worker-3 ] } }
+      - { id: f3, kind: command, run: power-off, for: 18s, select: { names: [ worker-5 ] } }
+    slos: [ { probe: service, name: writes go on, longestOutage: 2s } ]
+    limits: { bystanders: [ etcd, worker ], podsOfWorkload: all }
+    recovery: { timeout: 90s, stableFor: 2s }
