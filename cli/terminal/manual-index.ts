@@ -70,7 +70,11 @@ export function indexSections(
   return (words, maxResults) => {
     const exact = index.search(words);
     const found = exact.length > 0 || !toleratesTypos ? exact : index.search(words, { fuzzy: maxTypoShare });
-    const byPage = Map.groupBy(found, ({ id }) => sections[id as number]!.topic);
+    // The index splits an option into its words, which many other sections have too.
+    const withOption = words.startsWith("--")
+      ? found.filter(({ id }) => sections[id as number]!.text.includes(words))
+      : [];
+    const byPage = Map.groupBy(withOption.length > 0 ? withOption : found, ({ id }) => sections[id as number]!.topic);
     return [...byPage.values()].slice(0, maxResults).map(([best]) => {
       const { text, ...section } = sections[best!.id as number]!;
       const opening = sections.find(({ topic }) => topic === section.topic)!;
