@@ -50,8 +50,12 @@ export function shownText(setting: Path, text: string): string {
   return isName || nameMaps.test(key) || /[a-z](?:Name|Url|Path|Arn)s?$/.test(key) ? shownUrl(text) : masked;
 }
 
+/** A body may be an upload of many megabytes, on which the patterns below would overflow the stack. */
+const maxSearchedLength = 256 * 1024;
+
 /** The values in a URL's query, a JSON document or a form, each of which a server may echo by itself. */
-export function partsOf(text: string): string[] {
+export function partsOf(whole: string): string[] {
+  const text = whole.slice(0, maxSearchedLength);
   const inJson = [...text.matchAll(/"((?:[^"\\]|\\.)*)"(\s*:)?/g)].flatMap(([, value, colon]) => (colon ? [] : value!));
   const query = /^[^?\s"]*\?([^#]*)/.exec(text)?.[1] ?? (/^[\w.[\]-]+=/.test(text) ? text : "");
   return [...inJson, ...new URLSearchParams(query).values()].filter((part) => !placeholder.test(part));

@@ -11,3 +11,6 @@ export const openMachines = { optIn: { tags: optedIn }, limits: wideLimits };
 
 /** Allows drills on all pods: the API server puts this label on every namespace. */
 export const openNamespaces = { optIn: { labels: { "kubernetes.io/metadata.name": "*" } }, limits: wideLimits };
+
+/** Marks an environment as a lab, which needs neither. It suits made-up faults, whose targets have no tags. */
+export const asLab = { enter: { pid: 1, startTime: 1 } };

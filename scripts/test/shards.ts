@@ -56,7 +56,7 @@ const servers = inFolder(
 );
 const commands = inFolder(
   "e2e",
-  `command-probe grafana advice surge signed-run library writes kube-object forecast-change history-progress fitting-drills
+  `grafana advice surge signed-run library writes kube-object forecast-change history-progress fitting-drills
   plan-probes retry gate-change`,
 );
 const clients = inFolder("e2e", "client-settings-*");
@@ -67,7 +67,7 @@ const sampledTables = inFolder(
 );
 const tables = inFolder(
   "e2e",
-  "etcd-credentials etcd-endpoints etcd-known-bugs etcd-link etcd-member-clients etcd-processes lab-etcd-gateway lost-records team-runs wiped-workspace",
+  "etcd-credentials etcd-endpoints etcd-known-bugs etcd-link etcd-member-clients etcd-processes lab-etcd-gateway team-runs wiped-workspace",
 );
 
 /** Unit tests that go through the whole catalogue, many generated cases, or long runs in simulated time. */
@@ -90,9 +90,10 @@ const inMemoryBeside: Readonly<Record<string, string[]>> = {
 /** Too slow for `quick`; CI runs them in `safety`. The longest start first, so that none runs alone at the end. */
 const slowEndToEnd = inFolder(
   "e2e",
-  `lock-servers report-html history-page unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
+  `planted-secret lock-servers report-html history-page unhealthy hostile-pull-request store command-fault hold trust gate etcd-consistency stop
   shared-machine recover-guards lost-runner record schedule-processes events lock-released least-rights during-signals
-  command-children header-secrets planted-secret advised-options edited-configuration etcd-identity etcd-moments`,
+  command-children header-secrets advised-options edited-configuration etcd-identity etcd-moments
+  command-probe lost-records`,
 );
 const matrix = inFolder("simulation", "matrix");
 const slowSimulations = inFolder("simulation", "groups fault-duration brokers imported");

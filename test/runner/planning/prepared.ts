@@ -9,6 +9,7 @@ import { nothingWritten, sampleEnvironment } from "../sample-platform.ts";
 import { sampleScenario } from "../sample-scenario.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import type { Scenario } from "../../../scenarios/schema.ts";
+import { asLab } from "../../open-policy.ts";
 
 export const { faults: plainFaults, probes: plainProbes } = serviceKinds(new Service());
 export const kinds = await loadKinds();
@@ -20,14 +21,15 @@ export const stopping = [{ id: "f", kind: "stop", at: 0 }];
 /** A world with nothing but what is given. */
 export function bareWorld(environment: object = {}, clients: object = {}): World {
   return {
-    environment: sampleEnvironment({ aws: undefined, etcd: undefined, ...environment }),
+    environment: sampleEnvironment({ aws: undefined, etcd: undefined, ...asLab, ...environment }),
     written: nothingWritten,
     ...clients,
   } as World;
 }
 
 export function awsWorld(clients: object = {}, aws = new FakeAws()): World {
-  return { ...aws.world(), etcd: async () => fakeEtcd(aws), ...clients };
+  const world = aws.world();
+  return { ...world, environment: { ...world.environment, ...asLab }, etcd: async () => fakeEtcd(aws), ...clients };
 }
 
 /** Prepares a drill that stops a service, unless `more` says otherwise. Its refusals are in words. */

@@ -76,8 +76,8 @@ describe("the limits proposed for an environment without any", () => {
     assert.deepEqual((await withProposal(proposal)).limits, { zones: 1, instances: 5, etcdMembersDown: 5 });
   });
 
-  it("end the warning even if the drills hit nothing", async () => {
-    const proposal = bounds([planOf()], { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) });
+  it("end the refusal even if the drills hit nothing", async () => {
+    const proposal = bounds([planOf()]);
     assert.deepEqual(missingBounds(await withProposal(proposal)), []);
   });
 

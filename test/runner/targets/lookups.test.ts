@@ -6,6 +6,7 @@ import text from "../../../reports/text.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
 import { sampleAws } from "../sample-platform.ts";
 import { cut, drill } from "../three-members.ts";
+import { asLab } from "../../open-policy.ts";
 
 /** No probe watches the role, and the service never fails. */
 const probes = { p: { kind: "ping" } };
@@ -58,7 +59,7 @@ describe("a run that hits a candidate for a role", () => {
   });
 
   it("says so if the role had several holders all along, and goes without it", async () => {
-    const { text } = await drill({ [-1]: "yyy" }, [byName], { probes });
+    const { text } = await drill({ [-1]: "yyy" }, [byName], { probes, more: asLab });
     assert.match(text, /^Held.*the recovery doesn't wait for one primary: 3 candidates hold/s);
   });
 });

@@ -12,6 +12,7 @@ import { sampleEnvironment } from "../../sample-platform.ts";
 import { sampleScenario } from "../../sample-scenario.ts";
 import { simulatedClock } from "../../simulated-clock.ts";
 import { SimulatedSender, type Answering } from "./simulated-sender.ts";
+import { wideLimits } from "../../../open-policy.ts";
 
 const traffic = { hosts: ["pay"], maxRate: "1000/s", maxRequests: 1_000_000 };
 const url = "http://pay/health";
@@ -216,7 +217,7 @@ describe("a drill with a probe that sends requests", () => {
       faults: [{ id: "f", kind: "stop" }],
       load: { shop: load },
     });
-    const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined }) } as World;
+    const world = { environment: sampleEnvironment({ aws: undefined, etcd: undefined, limits: wideLimits }) } as World;
     const { refusals } = await prepare({
       scenario,
       world,
