@@ -264,5 +264,5 @@ export function eachValue(data: unknown, change: (value: unknown, path: Path) =>
 
 /** The list, mapping or value at a path that the data is known to have. */
 export function partAt(data: unknown, path: Path): unknown {
-  return path.reduce((part, step) => (part as Record<string, unknown>)[step], data);
+  return path.reduce((part, step) => (part as Record<PropertyKey, unknown>)[step], data);
 }

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import { createServer as createTcpServer } from "node:net";
 import { join, relative } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -88,8 +88,8 @@ export async function plantedPlatform() {
     return `127.0.0.1:${await listen(server)}`;
   };
   const service = await serve(
-    createServer(async (request, response) => {
-      const body = Buffer.concat(await Array.fromAsync(request)).toString();
+    withBodies((request, bytes, response) => {
+      const body = bytes.toString();
       sent.push(`${request.url} ${body}`);
       if (isDown()) response.writeHead(503).end(`no healthy upstream for ${request.url} ${body}`);
       else response.writeHead(200, { some: secret }).end(JSON.stringify({ some: secret }));
@@ -102,8 +102,8 @@ export async function plantedPlatform() {
     ),
   );
   const receiver = await serve(
-    createServer(async (request, response) => {
-      notified.push({ path: request.url!, body: Buffer.concat(await Array.fromAsync(request)) });
+    withBodies((request, body, response) => {
+      notified.push({ path: request.url!, body });
       response.writeHead(200, { "content-type": "application/json" }).end(request.method === "GET" ? "[]" : '{"id":1}');
     }),
   );
@@ -289,4 +289,14 @@ export async function plantedPlatform() {
       });
     },
   };
+}
+
+/** A server that answers once it has a request's whole body. */
+function withBodies(answer: (request: IncomingMessage, body: Buffer, response: ServerResponse) => void) {
+  return createServer((request, response) => {
+    const chunks: Buffer[] = [];
+    request
+      .on("data", (chunk: Buffer) => chunks.push(chunk))
+      .on("end", () => answer(request, Buffer.concat(chunks), response));
+  });
 }

@@ -121,7 +121,7 @@ export const backdrops: readonly Backdrop[] = [
       etcd: undefined,
       reach: { ssh: { user: "drills" } },
       // A listed host's name is its id, by which the simulated workers are reached.
-      machines: [1, 2, 3, 4, 5, 6].map((n) => ({ name: `i-w${n}`, address: `10.200.2.${n}` })),
+      machines: [1, 2, 3, 4, 5, 6].map((n) => ({ name: `i-w${n}`, address: `10.200.2.${n}`, tags: optIn })),
     },
   },
 ];
@@ -160,7 +160,7 @@ function addMeshes({ aws: { kubernetes: fake } }: SimulatedPlatform, clock: Cloc
   addDeployment(fake, "istio-system", "istiod");
   for (const [namespace, name] of Object.entries({ system: "proxy-injector", "istio-system": "istiod" })) {
     const webhook = { ...injectorWebhook, clientConfig: { service: { namespace, name } } };
-    fake.put("namespaces", { metadata: { name: namespace, labels: { "control-plane": "true" } } });
+    fake.put("namespaces", { metadata: { name: namespace, labels: { "control-plane": "true", ...optIn } } });
     fake.put("services", { metadata: { name, namespace }, spec: { selector: { app: name } } });
     // Istio's webhook is only called for the pods that ask for it.
     const objectSelector = name === "istiod" ? { matchLabels: { app: "pots" } } : undefined;

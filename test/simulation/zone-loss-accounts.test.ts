@@ -150,7 +150,8 @@ describe("aws-zone-loss in other accounts", () => {
 
   it("isn't held while a service lacks the task of a lost host, though no probe watches it", async () => {
     const before = ({ platform: { aws } }: Scene) => aws.managed.addTask(zones[1], { containerInstanceArn: "i-w3" });
-    assert.match(await outcome({ drill: ofGroups, before }), /^inconclusive.*service web has no task serving/s);
+    const drill = { ...ofGroups, limits: { ...ofGroups.limits, tasksOfService: "all" } };
+    assert.match(await outcome({ drill, before }), /^inconclusive.*service web has no task serving/s);
   });
 
   it("is broken if replacements only serve once the zone is back", async () => {
