@@ -13,6 +13,7 @@ import { addManaged } from "./matrix/cell.ts";
 import { permitted, somebodys } from "./policy.ts";
 import { Scene } from "./scene.ts";
 import { addTargetGroup } from "./target-groups.ts";
+import { unconfirmed } from "../../reports/data/recovery.ts";
 
 const kinds = await loadKinds();
 const [duringBaseline, duringOutage] = [3_000, 30_000];
@@ -42,8 +43,8 @@ async function outcome({ zone = zones[1], platform, before, change, ...rest }: A
   if (change) scene.clock.schedule(scene.clock.now() + change[0], () => void change[1](scene.platform.aws));
   const { ending, journal } = await live(life, kinds, scene);
   if (ending.how !== "ended") return Object.values(ending).join(": ");
-  const { verdict } = judge(parseJournal(journal, "journal"));
-  return `${verdict.value}: ${verdictText(verdict)}`;
+  const run = judge(parseJournal(journal, "journal"));
+  return `${run.verdict.value}: ${verdictText(run.verdict)}\nStill awaited: ${unconfirmed(run).join(", ")}`;
 }
 
 const machineIn = (aws: FakeAws) => [...aws.instances.values()].find(({ zone }) => zone === zones[1])!;
@@ -117,7 +118,7 @@ describe("aws-zone-loss in other accounts", () => {
   it("says what was hit, and waits for it, if a later fault fails all the same", async () => {
     const said = await outcome({ before: addManaged, weather: { ...fair, denied: "suspend" } });
     assert.match(said, /“power” could not be injected.*\nFault: [^\n]*ledger/s);
-    assert.match(said, /Recovery: not confirmed: the run ended without seeing [^\n]*worker-3/);
+    assert.match(said, /Recovery: not confirmed.*\nStill awaited: worker-3, worker-4$/s);
     assert.doesNotMatch(said, /Recovery: [^\n]*ledger/);
   });
 
