@@ -34,7 +34,12 @@ export async function safeguardRefusals(input: SafeguardsInput): Promise<Refusal
   const unlocked = changes.length === 0 ? [] : asRefusals("environment", withoutSharedLock(environment));
   // Nobody knows what is behind a URL, so `traffic` is both the opt-in and the limit of a load that is sent there.
   if (environment.enter || changes.every(({ surge, loadedPods }) => surge && !loadedPods)) return unlocked;
-  const unbounded = missingBounds(environment).length === 0 ? [] : [withoutBounds(environment, await input.propose())];
+  // What a command's `hits` declares has opted in by being named in the file.
+  const isDeclared = changes.every(
+    ({ targets }) => targets.length > 0 && targets.every((one) => one.external?.isDeclared),
+  );
+  const isBounded = missingBounds(environment).every((bound) => bound === "optIn" && isDeclared);
+  const unbounded = isBounded ? [] : [withoutBounds(environment, await input.propose())];
   return [
     ...unlocked,
     ...asRefusals("environment", [...unnamedCluster(input), ...unbounded]),

@@ -17,6 +17,9 @@ import { worldFor } from "../world.ts";
 import { sharedApiServer, type LocalApiServer } from "./local-api-server.ts";
 import { quick, optIn, exemptAll, operator, type Shape, all, shop } from "./survey-workloads.ts";
 
+/** A label of all nodes and namespaces. */
+const everywhere = { cluster: "local" };
+
 describe("the plan of a survey, on a real API server", function () {
   this.timeout(180_000);
   let server: LocalApiServer;
@@ -94,9 +97,13 @@ describe("the plan of a survey, on a real API server", function () {
 
   before(async () => {
     server = await sharedApiServer();
-    for (const name of ["shop", "bank"]) await put(`namespaces/${name}`, "v1", "Namespace");
+    for (const name of ["shop", "bank"])
+      await put(`namespaces/${name}`, "v1", "Namespace", { metadata: { labels: everywhere } });
     for (const name of ["a1", "a2", "b1"])
-      await put(`minions/${name}`, "v1", "Node", { metadata: { labels: { "topology.kubernetes.io/zone": name[0] } } });
+      await put(`minions/${name}`, "v1", "Node", {
+        metadata: { labels: { "topology.kubernetes.io/zone": name[0], ...everywhere } },
+        status: { conditions: [{ type: "Ready", status: "True" }] },
+      });
     await Promise.all(Object.entries(shop).map(([name, [shape]]) => deploy("shop", name, shape)));
     await Promise.all([deploy("bank", "web"), deploy("kube-system", "coredns")]);
     await put("poddisruptionbudgets/shop/strict", "policy/v1", "PodDisruptionBudget", {
@@ -232,14 +239,16 @@ describe("the plan of a survey, on a real API server", function () {
       assert.ok(!failures.includes("zone-outage"));
       return JSON.stringify(zoneOutage!.leftOut);
     };
-    const open = { optIn: undefined };
+    const { metadata } = await server.call("GET", "/api/v1/namespaces/kube-system");
+    const kubernetes = { kubeconfig: server.kubeconfig, context: "local", clusterUid: metadata.uid };
+    const open = { kubernetes, optIn: { labels: everywhere } };
     assert.match(await whyNot({ only: ["worker"] }, open), /only two zones/);
     assert.match(await whyNot(options), /node a1.*without the opt-in/);
     assert.match(await whyNot(options, { ...open, limits: { nodes: 0 } }), /limits.nodes is 0/);
     assert.match(await whyNot(options, { ...open, limits: { zones: 0 } }), /limits.zones is 0/);
     assert.match(await whyNot(options, { ...open, requireApproval: true }), /requires approvals/);
 
-    const allowed = await plan(options, { ...open, limits: { nodes: 1 } });
+    const allowed = await plan(options, { ...open, limits: { nodes: 1, pods: 99 } });
     assert.partialDeepStrictEqual(allowed.zoneOutage, { zones: ["b"], leftOut: [{ zone: "a" }] });
     assert.deepEqual(
       ["worker", "agent", "spared"].map((name) => outcomes(name, allowed).split(" ").at(-1)),

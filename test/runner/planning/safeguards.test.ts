@@ -77,6 +77,13 @@ describe("an environment file", () => {
     });
   }
 
+  it("needs no opt-in for what its own command declares, unlike for what a plugin lists", async () => {
+    const external = { noun: "service", id: "cdn", inZone: 1 };
+    const hitting = (more: object) => faultOn([target("external", { external: { ...external, ...more } })]);
+    assert.deepEqual(await refusals({ limits: { external: 1 } }, hitting({ isDeclared: true })), []);
+    assert.match((await refusals({ limits: { external: 1 } }, hitting({}))).join(), /has no optIn/);
+  });
+
   it("needs none of this for a lab, or to measure the user's own command", async () => {
     assert.deepEqual(await refusals({ enter: { pid: 1, startTime: 1 } }, kill), []);
     assert.deepEqual(await refusals({}, faultOn([], { kind: workOfCommand.kind })), []);
