@@ -5,7 +5,6 @@ import {
   linkName,
   listed,
   maxLinkNames,
-  mayHitAnything,
   type FaultPlan,
   type Inventory,
   type Link,
@@ -84,7 +83,7 @@ function reachOf(
   if (through.length > 0) return { reach: "yes", through };
   const nodes = new Set(targets.flatMap(({ kind, node }) => (kind === "pod" ? [] : (node ?? []))));
   const chosen = targets.filter(({ kind, node = "" }) => namesWorkloads || kind !== "pod" || !nodes.has(node));
-  const isCertain = !mayHitAnything(chosen) && chosen.every((one) => affects(one) !== "unknown");
+  const isCertain = chosen.length > 0 && chosen.every((one) => affects(one) !== "unknown");
   return { reach: isCertain ? "no" : "unknown", through };
 }
 

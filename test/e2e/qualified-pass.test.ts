@@ -72,15 +72,18 @@ limits: { external: 1 }
 
   it("has no tick in any report of a run or its gate if no requests were measured", async () => {
     const said = await output(0, "gate", "states.yaml", ...inEnv, "--junit", "gate.xml");
-    assert.match(said, /○ The only run held; no requests in states/);
+    assert.match(said, /○ The only run held; not affected in states; no requests in states/);
     const { verdict } = JSON.parse(written("*-states-*/report.json")) as { verdict: Record<string, unknown> };
-    assert.deepEqual(verdict["qualifications"], [{ code: "no-requests" }]);
-    assert.match(String(verdict["headline"]), /^Held: No requests were measured, /);
-    assert.match(written("*-states-*/report.md"), /^# ○ HELD \(NO REQUESTS\)/);
+    assert.deepEqual(verdict["qualifications"], [
+      { code: "not-reached", targets: ["service"] },
+      { code: "no-requests" },
+    ]);
+    assert.match(String(verdict["headline"]), /^Held: The fault hit nothing that an SLO watches/);
+    assert.match(written("*-states-*/report.md"), /^# ○ HELD \(NOT AFFECTED, NO REQUESTS\)/);
     for (const page of ["*-states-*/*.html", "*-gate-*/*.html"]) assert.match(written(page), /class="hero qualified"/);
-    assert.match(textAt(cwd, "gate.xml"), /<skipped [^>]*No requests were measured/);
+    assert.match(textAt(cwd, "gate.xml"), /<skipped [^>]*hit nothing that an SLO watches/);
     const history = await output(0, "history");
-    assert.match(history, /○ held \(no requests\)/);
+    assert.match(history, /○ held \(not affected, no requests\)/);
     assert.doesNotMatch(said + history, /✓/);
   });
 
