@@ -19,9 +19,17 @@ interface Options {
   readonly plugins?: string;
 }
 
+/** Opts in every target of the plugin. */
+const allSwitches = "optIn: { labels: { kind: switch } }";
+
 /** A checkout with a plugin that turns switches off. Those are files outside of it, as is the user's state folder. */
 export function project(options: Options = {}) {
-  const { code = {}, members = "", plugins = "off.ts", environment = "limits: { external: 2 }" } = options;
+  const {
+    code = {},
+    members = "",
+    plugins = "off.ts",
+    environment = `limits: { external: 2 }\n${allSwitches}`,
+  } = options;
   const { fault = "for: 2s, select: { zone: east }" } = options;
   const [cwd, outside] = [tempFolder(), tempFolder()];
   afterTest(() => killWatchdogsOf(cwd));
@@ -32,7 +40,8 @@ const at = (name) => ${JSON.stringify(outside)} + "/" + name;
 const has = (name) => fs.existsSync(at(name));
 const read = (name) => fs.readFileSync(at(name), "utf8");
 const write = (name, text) => { fs.writeFileSync(at(name + "~"), String(text)); fs.renameSync(at(name + "~"), at(name)); };
-const all = [{ name: "a", zone: "east", labels: { chaos: "yes" } }, { name: "b", zone: "east" }, { name: "c", zone: "west" }];
+const all = [{ name: "a", zone: "east", labels: { chaos: "yes" } }, { name: "b", zone: "east" }, { name: "c", zone: "west" }]
+  .map((one) => ({ ...one, labels: { ...one.labels, kind: "switch" } }));
 export default defineFault({
   name: "off", noun: "switch", summary: "turns switches off", wording: { participle: "turned off" },
   schema: z.object({ to: z.string().default("off").describe("The position"), password: z.string().optional() }),

@@ -69,7 +69,10 @@ describe("a fault from a plugin", function () {
     const { exits, switches } = project({
       members: "targets: undefined",
       fault: "for: 2s, select: { names: [a] }",
-      environment: "machines: [{ name: a, address: 127.0.0.1 }]\nreach: { local: {} }",
+      environment: `machines: [{ name: a, address: 127.0.0.1, tags: { drills: allowed } }]
+reach: { local: {} }
+optIn: { tags: { drills: allowed } }
+limits: { instances: 1 }`,
     });
     assert.match(await exits(0, ...run), /Fault +machine a was turned off/);
     assert.deepEqual(switches(), originals);
