@@ -65,7 +65,7 @@ function withoutSharedLock(environment: Environment): Reason[] {
   return [
     {
       summary,
-      message: `${summary}, so nobody else could stop this drill; add this to ${fileOf(environment)}, with a place that your team shares:\n  ${sharedLockLine(environment)}\n`,
+      message: `${summary}, so nobody else could stop this drill; add this to ${fileOf(environment)}, with a place that your team shares:\n${sharedLockLine(environment)}\n`,
     },
   ];
 }

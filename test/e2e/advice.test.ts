@@ -80,7 +80,11 @@ describe("printed advice, pasted into a shell as it stands", function () {
   });
 
   it("approves a refused plan, and plans again what has changed", async () => {
-    const laptop = await machine({ requireApproval: { signatures: 0 }, protected: true });
+    const laptop = await machine({
+      requireApproval: { signatures: 0 },
+      protected: true,
+      lock: { file: join(tempFolder(), "lock") },
+    });
     const given = ["short.json", ...named, "--allow-protected", "small", "--yes"];
     const refused = await laptop.expect(3, "run", ...given);
     const stderr = refused.stderr.replace("; then add", " --yes;");

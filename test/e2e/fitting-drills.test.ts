@@ -5,6 +5,7 @@ import { put, root, tempFolder, textAt } from "../scratch.ts";
 import { expectExit } from "./firedrill.ts";
 import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 import { answers } from "./in-process.ts";
+import { optedIn } from "../open-policy.ts";
 
 describe("drills that fit an etcd with one member in each zone", function () {
   this.timeout("3m");
@@ -23,6 +24,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
       address: `127.0.0.${n}`,
       zone: `rack-${n}`,
       roles: ["etcd"],
+      tags: optedIn,
     }));
     writeFileSync(
       env,
@@ -31,6 +33,7 @@ describe("drills that fit an etcd with one member in each zone", function () {
         etcd: { endpoints: etcd.endpoints, clusterId: BigInt(header.cluster_id).toString(16) },
         machines,
         reach: { local: {} },
+        optIn: { tags: optedIn },
         limits: { instances: 1, etcdMembersDown: 1 },
       }),
     );

@@ -5,7 +5,7 @@ import type { ProbeTrial } from "../../runner/execution/index.ts";
 import { startServer, type TestServer } from "../runner/platform/http/server.ts";
 import { freePort, put, tempFolder } from "../scratch.ts";
 import { expectExit } from "./firedrill.ts";
-import { sharedApiServer } from "./local-api-server.ts";
+import { sectionsFor, sharedApiServer } from "./local-api-server.ts";
 
 describe("plan tries the probes", () => {
   let server: TestServer;
@@ -117,7 +117,7 @@ export default defineProbe({
       nodes: { kind: "nodes-ready" },
       lease: { kind: "kube-api", namespace: "default" },
     };
-    const text = await plan(0, probes, { kubernetes: { kubeconfig: api.kubeconfig, context: "local" } });
+    const text = await plan(0, probes, await sectionsFor(api));
     assert.match(text, /object \(.*\): good/);
     assert.match(text, /nodes \(Kubernetes API\): good/);
     assert.match(text, /lease: not tried, as it creates test data, which it removes again/);
