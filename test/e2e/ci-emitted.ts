@@ -31,8 +31,8 @@ export async function emitted(
   }
   if (target === "kubernetes") {
     const { containers, volumes } = parse(textAt(to, "cron-jobs.yaml")).spec.jobTemplate.spec.template.spec;
-    const { data } = parse(textAt(to, "config.yaml"));
-    for (const { key, path } of volumes[0].configMap.items) put(to, `config/${path}`, data[key]);
+    const { stringData, data = stringData } = parse(textAt(to, "config.yaml"));
+    for (const { key, path } of (volumes[0].secret ?? volumes[0].configMap).items) put(to, `config/${path}`, data[key]);
     return { script: moved(`firedrill ${containers[0].args.join(" ")}`), variables: secrets };
   }
   const jobs = (name: string): Raw => parse(textAt(to, `.github/workflows/${name}.yaml`)).jobs;

@@ -3,6 +3,7 @@ import { emitted } from "./ci-emitted.ts";
 import { ciRunner, until } from "./ci-runner.ts";
 import { configured, ofImage, read, templates, yaml } from "./ci-templates.ts";
 import { expectEnded } from "./firedrill.ts";
+import { tempFolder } from "../scratch.ts";
 
 const secrets = { METRICS_TOKEN: "c2VjcmV0LW9mLXRoZS10ZXN0" };
 const production = `protected: true
@@ -20,7 +21,7 @@ describe("jobs that nobody attends", function () {
 
   for (const name of [...Object.keys(templates), "--emit github", "--emit systemd", "--emit kubernetes"])
     it(`${name} runs a drill in a protected environment, with a committed approval and a secret`, async () => {
-      const runner = await ciRunner({ environment: production });
+      const runner = await ciRunner({ environment: `${production}\nlock: { file: ${tempFolder()}/lock }` });
       expectEnded(0, [approve], await runner.step(approve, secrets).ended);
       runner.commit();
       const inputs = { ALLOW_PROTECTED: "staging", LOCK_TIMEOUT: "1m" };

@@ -75,9 +75,9 @@ describe("an emitted schedule", () => {
 
   it("mounts them as programs in Kubernetes", async () => {
     const { out } = await emit("kubernetes");
-    const { items } = parse(textAt(out, "cron-jobs.yaml")).spec.jobTemplate.spec.template.spec.volumes[0].configMap;
+    const { items } = parse(textAt(out, "cron-jobs.yaml")).spec.jobTemplate.spec.template.spec.volumes[0].secret;
     const { key, mode } = items.find(({ path }: { path: string }) => path === "bin/cut.sh");
-    assert.deepEqual([parse(textAt(out, "config.yaml")).data[key], mode], ["#!/bin/sh\necho cut\n", 0o555]);
+    assert.deepEqual([parse(textAt(out, "config.yaml")).stringData[key], mode], ["#!/bin/sh\necho cut\n", 0o555]);
   });
 });
 

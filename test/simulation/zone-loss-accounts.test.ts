@@ -13,7 +13,6 @@ import { addManaged } from "./matrix/cell.ts";
 import { permitted, somebodys } from "./policy.ts";
 import { Scene } from "./scene.ts";
 import { addTargetGroup } from "./target-groups.ts";
-import { unconfirmed } from "../../reports/data/recovery.ts";
 
 const kinds = await loadKinds();
 const [duringBaseline, duringOutage] = [3_000, 30_000];
@@ -44,7 +43,8 @@ async function outcome({ zone = zones[1], platform, before, change, ...rest }: A
   const { ending, journal } = await live(life, kinds, scene);
   if (ending.how !== "ended") return Object.values(ending).join(": ");
   const run = judge(parseJournal(journal, "journal"));
-  return `${run.verdict.value}: ${verdictText(run.verdict)}\nStill awaited: ${unconfirmed(run).join(", ")}`;
+  const awaited = run.targets.flatMap(({ state, name }) => (state === "not-proven" ? name : []));
+  return `${run.verdict.value}: ${verdictText(run.verdict)}\nStill awaited: ${awaited.join(", ")}`;
 }
 
 const machineIn = (aws: FakeAws) => [...aws.instances.values()].find(({ zone }) => zone === zones[1])!;

@@ -66,6 +66,8 @@ const releaseOf = ({ status }: Members[number]): string | undefined =>
  */
 export function bugsTriggeredBy(trigger: Trigger, etcd: EtcdReleases | undefined, hasAuth: boolean): number[] {
   const members = etcd?.members ?? [];
+  // The members of a lab that is only described have an empty version, as nothing runs yet.
+  if (members.some(({ status }) => status?.version === "")) return [];
   const releases = members.flatMap((member) => releaseOf(member) ?? []);
   return bugsOfSetup(members, hasAuth)
     .filter((bug) => bug.trigger === trigger)
