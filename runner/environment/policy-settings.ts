@@ -63,7 +63,7 @@ export const targetPolicyShape = {
       names: patterns
         .optional()
         .describe(
-          "Protects instances, groups, nodes, workloads, pods and a plugin's targets; pods also by workload, such as `deployment/web`",
+          "Protects instances, groups, nodes, workloads, pods, etcd members and a plugin's targets; pods also by workload, such as `deployment/web`",
         )
         .register(keys, { is: "plain" }),
     })

@@ -62,7 +62,7 @@ export function affectedBy(fault: PlannedFault, seen: Inventory, environment: En
   const own = [...fault.targets, ...bystanders, ...loadedPods];
   const all = new Map(own.map((target) => [target.id, target]));
   const { kubernetes } = inventory;
-  const things = [...all.values()].flatMap((target): readonly AffectedResource[] => {
+  const thingsOf = (target: Target): readonly AffectedResource[] => {
     switch (target.kind) {
       case "instance":
         return machineThings(target, inventory);
@@ -129,7 +129,8 @@ export function affectedBy(fault: PlannedFault, seen: Inventory, environment: En
       case "workload":
         return workloadThings(target, kubernetes);
     }
-  });
+  };
+  const things = [...all.values()].flatMap((target) => withMemberNames(thingsOf(target), target, inventory));
   const named = groups.map((name) => groupThing(name, inventory));
   for (const { kind, id, name, tags } of resources)
     named.push({ kind, says: `${kind.replace("-", " ")} ${name}`, names: [name, id], marks: tags });
@@ -202,6 +203,17 @@ function machineOf(
 function podOfMember({ id }: Target, inventory: Inventory): Pod | undefined {
   const inPods = membersByPod(inventory);
   return inventory.kubernetes?.pods.find(({ uid }) => inPods.get(uid) === id);
+}
+
+/** A drill can select a machine, a process or a pod by the name of its etcd member, so `deny` knows that name too. */
+function withMemberNames(
+  things: readonly AffectedResource[],
+  { etcdMember }: Target,
+  { etcd }: Inventory,
+): readonly AffectedResource[] {
+  const [own, ...others] = things;
+  const member = etcd?.members.find(({ id }) => id === etcdMember);
+  return own && member ? [{ ...own, names: [...own.names, member.name, member.id] }, ...others] : things;
 }
 
 function machineThings(target: Target, inventory: Inventory): AffectedResource[] {

@@ -77,7 +77,7 @@ export function tooManyTasksOfService(input: {
     const passed = passedLimits(input, "tasksOfService", (limit) => down + taken > mostDown(limit, size));
     if (passed !== undefined) return [`${sum}, ${passed}`];
     const noneStays = input.scenario.limits.tasksOfService === undefined && taken >= serving;
-    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.tasksOfService: all`] : [];
+    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.tasksOfService: all in the drill`] : [];
   });
 }
 

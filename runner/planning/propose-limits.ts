@@ -15,7 +15,7 @@ import type { Environment } from "../environment/index.ts";
 import type { Kinds } from "../kinds/index.ts";
 import type { Identity, World } from "../platform/index.ts";
 import { affectedBy } from "./affected-resources.ts";
-import { refusalsFor } from "./guard.ts";
+import { guardRefusals } from "./guard.ts";
 import { missingBounds } from "./limits.ts";
 import { makePlan } from "./plan.ts";
 import { withZoneNames } from "./zone-names.ts";
@@ -80,7 +80,10 @@ export async function proposeLimits({
 export function boundsFor(input: BoundsInput): string {
   const { environment, drawn, inventory, identity } = input;
   const refusals = (environment: Environment, { scenario, plan: { faults } }: Draw): string[] =>
-    refusalsFor({ scenario, environment, inventory, before: inventory, faults, hit: [], identity });
+    // A message may name the file that the limits came from, which proposed ones don't have. Its summary doesn't.
+    guardRefusals({ scenario, environment, inventory, before: inventory, faults, hit: [], identity }).map(
+      ({ message, summary = message }) => summary,
+    );
   const before = drawn.map((draw) => new Set(refusals(environment, draw)));
   const stillRuns = (more: Partial<Environment>): boolean =>
     drawn.every((draw, index) =>

@@ -84,7 +84,7 @@ export function tooManyPodsOfWorkload(input: WorkloadInput): string[] {
     );
     if (passed !== undefined) return [`${sum}, ${passed}`];
     const noneStays = limits.podsOfWorkload === undefined && total > mostDown(undefined, desired);
-    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all`] : [];
+    return noneStays ? [`${sum}, leaving none; if that is intended, set limits.podsOfWorkload: all in the drill`] : [];
   });
 }
 

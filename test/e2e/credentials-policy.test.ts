@@ -73,7 +73,7 @@ describe("the environment's rules for a login", function () {
     assert.ok(service.posted.length > 0);
     assert.equal(/.{0,200}TE\.ST/.exec(all)?.[0], undefined);
     assert.match(output[0]!, /does not contain expect.body; it was “\[hidden, see quoteResponses\]”/);
-    assert.match(all, /the JSON field iban is \[hidden, see quoteResponses\], expected/);
+    assert.match(all, /the JSON field iban is \[hidden, see quoteResponses\], which is not the expected text/);
     assert.match(all, /body from character \d+ on/);
   });
 

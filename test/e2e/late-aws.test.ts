@@ -32,6 +32,7 @@ describe("a drill on an eventually consistent AWS", function () {
     ];
     await lab.ec2.runInstances({
       ImageId: imageId,
+      InstanceType: "t3.micro",
       MinCount: 1,
       MaxCount: 1,
       TagSpecifications: [{ ResourceType: "instance", Tags }],

@@ -22,6 +22,7 @@ describe("a run in an environment with a signing key", function () {
     ];
     await lab.ec2.runInstances({
       ImageId: imageId,
+      InstanceType: "t3.micro",
       MinCount: 1,
       MaxCount: 1,
       TagSpecifications: [{ ResourceType: "instance", Tags }],
@@ -64,6 +65,8 @@ recovery: { timeout: 3m, stableFor: 100ms }
         name: "signed",
         aws: { region, accountId, endpoint: lab.endpoint, credentials },
         roles: { solo: { role: "solo" } },
+        optIn: { tags: { role: "solo" } },
+        limits: { instances: 1 },
         signingKey,
       }),
     );

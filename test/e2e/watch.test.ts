@@ -95,7 +95,7 @@ describe("firedrill watch --serve in a real browser", function () {
     await refused.waitFor();
     // It stays put through updates: the first is the initial state, the second is new.
     await page.evaluate(
-      "new Promise((resolve) => { let heard = 0; const news = new EventSource('/events'); news.addEventListener('now', () => { if (++heard === 2) { news.close(); resolve(); } }); })",
+      "new Promise((resolve) => { let heard = 0; const news = new EventSource('events'); news.addEventListener('now', () => { if (++heard === 2) { news.close(); resolve(); } }); })",
     );
     assert.equal(await refused.isVisible(), true);
     // Chromium logs every 401 itself.

@@ -76,6 +76,13 @@ describe("the limits proposed for an environment without any", () => {
     assert.deepEqual((await withProposal(proposal)).limits, { zones: 1, instances: 5, etcdMembersDown: 5 });
   });
 
+  it("are found although the drill is also refused for a loss that isn't allowed", async () => {
+    const damage = [{ loss: "disk/peer-1/xvdf", says: "it deletes a disk" }];
+    const plan = planOf(faultOn(machinesOf(inventory, 1), { damage }));
+    const proposal = bounds([plan], { environment: await withProposal("") });
+    assert.equal((await withProposal(proposal)).limits.instances, 1);
+  });
+
   it("end the refusal even if the drills hit nothing", async () => {
     const proposal = bounds([planOf()]);
     assert.deepEqual(missingBounds(await withProposal(proposal)), []);

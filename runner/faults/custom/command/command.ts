@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { basename } from "node:path";
 import type { FaultSpec } from "../../../../scenarios/schema.ts";
-import { ExpectedError, messageOf, type Target } from "../../../core/index.ts";
+import { ExpectedError, messageOf, shortName, type Inventory, type Target } from "../../../core/index.ts";
 import {
   commandFor,
   commandNamed,
@@ -278,8 +278,21 @@ function pick(spec: FaultSpec & { readonly run: string }, context: PlanContext):
     const reason = `command ${spec.run} takes no targets, so it can't be rolling; pass it $names or $ids in the environment file`;
     throw ExpectedError.ofFault(spec.id, reason);
   }
+  const known = hits?.external?.find((name) => isOnPlatform(name, context.inventory));
+  if (known !== undefined) {
+    const reason = `command ${spec.run} lists ${known} under hits.external, but that is a machine, a node or a pod, to which other limits apply; list it under hits.names`;
+    throw ExpectedError.ofFault(spec.id, reason);
+  }
   if (hits?.external) return { targets: [...new Set(hits.external)].map(declaredTarget) };
   return { targets: hits ? machinesOrPods.pick({ id: spec.id, select: hits }, context).targets : [] };
+}
+
+function isOnPlatform(name: string, { instances, machines = [], kubernetes }: Inventory): boolean {
+  const inCluster = [...(kubernetes?.nodes ?? []), ...(kubernetes?.pods ?? [])];
+  return (
+    [...instances, ...machines].some((one) => [one.id, one.name, shortName(one.name)].includes(name)) ||
+    inCluster.some((one) => one.name === name)
+  );
 }
 
 function declaredTarget(name: string): Target {

@@ -162,6 +162,13 @@ describe("command", () => {
     assert.match(refusals({ deny: { names: ["payments-*"] } }).join(), /payments-flag, .*deny/);
   });
 
+  it("doesn't let a machine or a node pass for an external target", async () => {
+    for (const name of ["peer-1", "node-1"]) {
+      const a = { run: ["x"], undo: ["y"], inForce: ["x", "is-off", "flag"], hits: { external: [name] } };
+      await assert.rejects(named({ a }).plan({ run: "a" }), /list it under hits\.names/);
+    }
+  });
+
   it("doesn't call a self-healing fault undone while it is in force and no run waits for its end", async () => {
     const { run, inForce } = sampleCommands["power-off"];
     const aws = new FakeAws();
