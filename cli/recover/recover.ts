@@ -1,7 +1,7 @@
 import { basename, join, resolve } from "node:path";
-import { recoverWords, undoneText } from "../../reports/words/cleanup.ts";
+import { recoverWords, sweepWords, undoneText } from "../../reports/words/cleanup.ts";
 import { howToRecover, obstacleInWords } from "../../reports/words/left-runs.ts";
-import { exitCodes, ExpectedError, messageOf, notOurs, realClock, Refused } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, notOurs, realClock, Refused } from "../../runner/core/index.ts";
 import { differenceOf, lockHost, lockLeases, snapshotOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
@@ -97,7 +97,7 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
     });
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
-    warn(`can't tell whether a run died holding the lock: ${messageOf(error)}`);
+    warn(sweepWords.holderUnknown(error.message));
     return [];
   }
 }

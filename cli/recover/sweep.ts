@@ -10,11 +10,12 @@ import {
 } from "../../reports/words/cleanup.ts";
 import { howToRecover, recoveryWords } from "../../reports/words/left-runs.ts";
 import { statusWords } from "../../reports/words/status.ts";
-import { exitCodes, messageOf, realClock, Refused } from "../../runner/core/index.ts";
+import { exitCodes, ExpectedError, messageOf, realClock, Refused } from "../../runner/core/index.ts";
 import type { Environment } from "../../runner/environment/index.ts";
 import { loadKinds } from "../../runner/kinds/index.ts";
 import { kubectl, type World } from "../../runner/platform/index.ts";
 import {
+  deadHolders,
   deleteLeftJobs,
   deleteLeftLeases,
   deleteLeftPods,
@@ -59,8 +60,14 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
     environment,
     async (world) => {
       const scope = { world, kinds, clock: realClock, expiredOnly: options.expired };
+      const store = lockStore(environment, world, realClock);
       if (options.dryRun) {
-        const { found, ...rest } = await previewSweep(scope);
+        const died = await deadHolders(store, realClock).catch((error: unknown) => {
+          if (!(error instanceof ExpectedError)) throw error;
+          warn(sweepWords.holderUnknown(error.message));
+          return [];
+        });
+        const { found, ...rest } = await previewSweep({ ...scope, died });
         for (const { found: one, record } of found)
           say(sweepWords.wouldUndo(titleOf(one), recordText(record)), { type: "found", ...named(one), record });
         tellOfRest({ ...rest, forHuman: rest.forHuman.map(stuckInWords) }, say);
@@ -69,7 +76,7 @@ export async function sweepCommand({ json = false, ...options }: OptionsOf<typeo
       }
       const swept = await sweepEnvironment({
         ...scope,
-        store: lockStore(environment, world, realClock),
+        store,
         run: id,
         folder: resolve(options.out),
         words: recoveryWords,

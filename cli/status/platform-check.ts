@@ -21,6 +21,7 @@ const checkTimeoutMs = 30_000;
 export interface PlatformSearch {
   /** Omitted if no platform was searched. */
   readonly environment?: Environment;
+  /** Under any environment's name. */
   readonly marked: readonly MarkedFault[];
   /** With `mark`, it is the mark of a fault. */
   readonly broken: readonly (Broken & { readonly mark?: MarkedFault })[];
@@ -33,17 +34,23 @@ export interface PlatformSearch {
 /**
  * What `firedrill recover --sweep` would find.
  * @param underWay live runs and campaigns, whose tags are not leftovers
+ * @param holders the runs behind the lock, whose tags count under any environment's name
  */
-export function searchPlatform(environment: Environment, underWay: readonly string[]): Promise<PlatformSearch> {
+export function searchPlatform(
+  environment: Environment,
+  underWay: readonly string[],
+  holders: readonly string[] = [],
+): Promise<PlatformSearch> {
   return withWorld(environment, async (world) => {
-    const { faults: marked, unseen, only, skipped = [], forbidden } = await findMarks(world);
+    const { faults, elsewhere, unseen, only, skipped = [], forbidden } = await findMarks(world);
+    const ours = [...faults, ...elsewhere.filter(({ run }) => holders.includes(run))];
     const observers = await leftObservers(world);
     const isLeft = ({ run }: { readonly run: string }): boolean => !underWay.includes(run);
     return {
       environment,
-      marked,
+      marked: [...faults, ...elsewhere],
       broken: [
-        ...marked.filter(isLeft).map((mark) => ({ what: statusWords.tagsLeft(mark, mark.things.map(nameOf)), mark })),
+        ...ours.filter(isLeft).map((mark) => ({ what: statusWords.tagsLeft(mark, mark.things.map(nameOf)), mark })),
         ...observers.left.filter(isLeft).map((one) => ({ what: statusWords.observersLeft(one) })),
       ].map((found) => ({ ...found, todo: advice("recover --sweep") })),
       unknown: [...unseen, ...observers.unseen].map(statusWords.notSearched),

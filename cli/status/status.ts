@@ -16,6 +16,7 @@ import {
 import { advice, exitCodes, ExpectedError, realClock } from "../../runner/core/index.ts";
 import { journalFileName, partsOfRunName, readJournal } from "../../runner/journal/index.ts";
 import {
+  brokenBy as runsBehind,
   holdText,
   isBetweenRuns,
   isLocal,
@@ -58,7 +59,10 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
     chosen,
   );
   const alive = [...underWay, ...running.flatMap(({ campaign }) => campaign?.run ?? [])];
-  const search = chosen ? await searchPlatform(chosen.environment, alive) : await searchDefault(alive);
+  const holders = all.flatMap(({ record }) => runsBehind(record)).map(({ run }) => run);
+  const search = chosen
+    ? await searchPlatform(chosen.environment, alive, holders)
+    : await searchDefault(alive, holders);
   const dead = left.filter((run) => !underWay.includes(run.started.run) && !hasEndedLab(run));
   const checked = await Promise.all(dead.map((run) => checkOpenFaults(run, search)));
   const broken: Broken[] = [
@@ -185,14 +189,14 @@ function brokenBy({ run, folder, host }: LockRecord): Breaking[] {
 }
 
 /** Searches the platform of this folder's environment file, unless there is a reason not to, which it reports. */
-async function searchDefault(alive: readonly string[]): Promise<PlatformSearch> {
+async function searchDefault(alive: readonly string[], holders: readonly string[]): Promise<PlatformSearch> {
   const nothing = { marked: [], broken: [], unknown: [], notChecked: [] };
   try {
     const environment = await defaultEnvironment();
     if (!environment) return { ...nothing, notChecked: [statusWords.noPlatform] };
     // Entering it would hide the rest of this machine.
     if (environment.enter) return { ...nothing, notChecked: [statusWords.defaultIsLab(usualEnvironmentFile)] };
-    return await searchPlatform(environment, alive);
+    return await searchPlatform(environment, alive, holders);
   } catch (error) {
     if (!isBadEnvironment(error)) throw error;
     return {

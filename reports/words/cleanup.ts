@@ -159,6 +159,7 @@ export const sweepWords = {
     `${lateTags(lateMs)}: if a run died after ${utc(nowMs - lateMs)}, sweep again after ${utc(nowMs + lateMs)}`,
   forbidden: (parts: readonly string[]) =>
     `not searched: ${listed(parts, 5)}, which these credentials may not list; if a drill with other credentials changed them, sweep with those`,
+  holderUnknown: (why: string) => `can't tell whether a run died holding the lock: ${why}`,
   dryRun: "dry run: nothing was changed",
   get runIsAlive() {
     return `the faults of a live run are not swept; stop it first, and it will undo everything itself: ${advice("stop")}`;

@@ -60,7 +60,7 @@ export {
   type LeftLeases,
 } from "./remnants.ts";
 export { sweepEnvironment } from "./sweep-environment.ts";
-export { sweepPrefix } from "./sweep-lock.ts";
+export { deadHolders, sweepPrefix } from "./sweep-lock.ts";
 export { untaggedInForce } from "./sweep-untagged.ts";
 export { previewSweep, type FoundFault, type Stuck, type SweepNote, type Swept } from "./sweep.ts";
 export { heartbeatMs, nodesHitBy, ownJob, startWatchdogJob, watchdogNeedsLease } from "./watchdog/job.ts";

@@ -2,7 +2,7 @@ import { ExpectedError, messageOf, Refused, type Clock } from "../core/index.ts"
 import { isOver, seemsAlive } from "./lock/holder.ts";
 import type { Lock, LockInput } from "./lock/lock.ts";
 import { whyNot } from "./lock/obstacle.ts";
-import { placesOf } from "./lock/places.ts";
+import { briefly, placesOf } from "./lock/places.ts";
 import { takeLock } from "./lock/shared-lock.ts";
 import { brokenBy, untaggedBy, type LockRecord, type LockStore } from "./lock/record.ts";
 import { previewSweep, type SweepInput, type SweepScope, type Swept } from "./sweep.ts";
@@ -27,7 +27,7 @@ type SweepLockInput = SweepScope & Pick<SweepInput, "note"> & Pick<LockInput, "s
  */
 export async function lockForSweep(input: SweepLockInput): Promise<SweepLock | { readonly idle: Swept }> {
   const { store, clock, note } = input;
-  if (!input.expiredOnly) return takeOver(input, await readEvenIfDown(input));
+  if (!input.expiredOnly) return takeOverEvenIfDown(input);
   const { found, ...rest } = await previewSweep(input);
   const idle = { ...rest, undone: [] };
   const retrying = {
@@ -58,13 +58,22 @@ export async function lockForSweep(input: SweepLockInput): Promise<SweepLock | {
 }
 
 /** The fault that is to be swept away may have taken down the platform that keeps the lock. */
-async function readEvenIfDown({ store }: SweepLockInput): Promise<LockRecord | undefined> {
+async function takeOverEvenIfDown(input: SweepLockInput): Promise<SweepLock> {
+  const { store, clock } = input;
+  let held: LockRecord | undefined;
   try {
-    return await store.read();
+    held = await store.read();
   } catch (error) {
     if (!(error instanceof ExpectedError) || !placesOf(store).some(({ isOnPlatform }) => isOnPlatform)) throw error;
-    return store.local?.read();
+    const lock = await takeOver(input, await store.local?.read());
+    // If the platform has come back meanwhile, the lock was taken from a run that this machine may not know.
+    await briefly(
+      store.read().then((now) => (held = now)),
+      clock,
+    );
+    return held ? { ...lock, ...behind(held) } : lock;
   }
+  return takeOver(input, held);
 }
 
 const maxReads = 5;
@@ -93,8 +102,16 @@ async function takeOver(
   const others = store.others?.();
   if (others?.isAtWork) throw new Refused([others.says]);
   const lock = await takeLock({ environment, store, run, folder, clock, words, restoring: true });
+  return { release: (isAllUndone) => lock.release(isAllUndone), ...behind(held) };
+}
+
+/** The dead runs that a sweep would take the lock from. Changes nothing. */
+export async function deadHolders(store: LockStore, clock: Clock): Promise<SweepLock["died"]> {
+  return behind(await store.read()).died.filter((record) => !seemsAlive(record, clock));
+}
+
+function behind(held: LockRecord | undefined): Omit<SweepLock, "release"> {
   return {
-    release: (isAllUndone) => lock.release(isAllUndone),
     untagged: held ? untaggedBy(held) : [],
     died: held ? brokenBy(held).filter(({ run: dead }) => !dead.startsWith(sweepPrefix)) : [],
   };

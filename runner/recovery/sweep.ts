@@ -67,7 +67,7 @@ export interface Swept extends Pick<Look, "skipped" | "forbidden"> {
   readonly forHuman: readonly Stuck[];
   /** Faults that were left alone because they are not overdue; only in a sweep of expired faults. */
   readonly notDue?: readonly { readonly run: string; readonly fault: string; readonly expiresMs: number }[];
-  /** Resources whose tags name another environment; they were left alone. */
+  /** Resources of runs in another environment that don't hold the lock; they were left alone. */
   readonly elsewhere: readonly {
     readonly environment: string;
     readonly run: string;
@@ -80,8 +80,8 @@ export interface SweepInput {
   readonly kinds: Kinds;
   readonly clock: Clock;
   /**
-   * Dead runs that broke something, and when they were last known to be alive (UTC): the sweep waits for their tags to
-   * show up.
+   * The dead runs behind the lock that broke something, and when they were last known to be alive (UTC). The sweep waits
+   * for their tags to show up, and undoes them under any environment's name, since it is about to release their lock.
    */
   readonly died?: readonly { readonly run: string; readonly renewed: string }[];
   /** Leaves alone what isn't overdue: its run may be alive on a machine that doesn't share the lock. */
@@ -197,7 +197,7 @@ export async function upgradedRecord(
   return original ? upgrade(record, original) : record;
 }
 
-export type SweepScope = Pick<SweepInput, "world" | "kinds" | "clock" | "expiredOnly">;
+export type SweepScope = Pick<SweepInput, "world" | "kinds" | "clock" | "expiredOnly" | "died">;
 
 /** What a sweep would undo, each with the record that it would follow, and what it would leave. Changes nothing. */
 export async function previewSweep(
@@ -243,7 +243,8 @@ interface Sorted {
 /** The resources on AWS whose undo changes instances or groups. */
 const namesMachines = ["instance", "volume", "security-group", "launch-template", "auto-scaling-group"];
 
-async function sortOut(seen: readonly SeenThing[], { world, kinds, clock, expiredOnly }: SweepScope): Promise<Sorted> {
+async function sortOut(seen: readonly SeenThing[], scope: SweepScope): Promise<Sorted> {
+  const { world, kinds, clock, expiredOnly, died = [] } = scope;
   const { environment } = world;
   let onAws: ReturnType<typeof deniedOnAws> | undefined;
   const whyDenied = async (thing: SeenThing, fault: Fault): Promise<Unswept | undefined> => {
@@ -260,7 +261,7 @@ async function sortOut(seen: readonly SeenThing[], { world, kinds, clock, expire
   const strange: Stuck[] = [];
   const notDue: Sorted["notDue"][number][] = [];
   const isElsewhere = ({ mark }: SeenThing): boolean =>
-    mark.note !== undefined && mark.note.environment !== environment.name;
+    mark.note !== undefined && mark.note.environment !== environment.name && !died.some(({ run }) => run === mark.run);
   const groups = Map.groupBy(
     seen.filter((thing) => !isElsewhere(thing)),
     ({ mark: { run, fault, note } }) => JSON.stringify([run, fault, note?.kind]),

@@ -6,10 +6,12 @@ import {
   titleOf,
   type SweepResult,
 } from "../../../reports/words/cleanup.ts";
+import { recoveryWords } from "../../../reports/words/left-runs.ts";
 import { ExpectedError } from "../../../runner/core/index.ts";
 import { loadKinds, type Fault } from "../../../runner/kinds/index.ts";
 import { discoveryPermissions, findTaggedResources, untagByHand } from "../../../runner/undoing/tagged-resources.ts";
 import { inTags, noRoomFor, ownershipOf, ownershipTagsFor } from "../../../runner/undoing/ownership-tags.ts";
+import { deadHolders, sweepEnvironment, type LockRecord, type LockStore } from "../../../runner/recovery/index.ts";
 import { sweep } from "../../../runner/recovery/sweep.ts";
 import type { World } from "../../../runner/platform/world.ts";
 import { FakeAws } from "../faults/aws/fake-aws.ts";
@@ -18,6 +20,7 @@ import { sampleEnvironment } from "../sample-platform.ts";
 import { simulatedClock } from "../simulated-clock.ts";
 import { awsError } from "../faults/fake-errors.ts";
 import { selecting, underTest } from "../faults/fault-under-test.ts";
+import { noHold } from "./lock/any-store.ts";
 
 const { faults } = await loadKinds();
 const nothing = { undone: [], forHuman: [], elsewhere: [] };
@@ -178,6 +181,59 @@ describe("a sweep", () => {
       elsewhere: [{ environment: "qa", run: "run-9", things: ["instance i-1"] }],
     });
     assert.equal(aws.changes.length, changes);
+  });
+
+  describe("after a run of another environment has died holding the lock", () => {
+    let store: LockStore;
+    beforeEach(async () => {
+      await left("run-8", "instance-stop", selecting("peer-1"), { ...world.environment, name: "dev" });
+      before = aws.state();
+      await left("run-9", "deployment-scale", web, { ...world.environment, name: "qa" });
+      const at = new Date(clock.wall() - 120_000).toISOString();
+      const dead = { run: "run-9", environment: "qa", host: "elsewhere", pid: 1, folder: "/gone" };
+      let held: LockRecord | undefined = { ...dead, since: at, renewed: at, lastsMs: 60_000 };
+      const change: LockStore["change"] = async (decide) => (held = decide(held));
+      store = { where: "a lock", lookEveryMs: 1_000, hold: noHold, read: async () => held, change };
+    });
+    const sweepWith = (more: Partial<Parameters<typeof sweepEnvironment>[0]> = {}) =>
+      clock.until(
+        sweepEnvironment({
+          world,
+          kinds: { faults, probes: {} },
+          clock,
+          store,
+          run: "sweep-1",
+          folder: "/runs",
+          words: recoveryWords,
+          note() {},
+          onUndone() {},
+          conclude: async ({ forHuman }) => forHuman.length === 0,
+          ...more,
+        }),
+      );
+
+    it("undoes that run's faults and no other's, and releases the lock", async () => {
+      assert.partialDeepStrictEqual(await deadHolders(store, clock), [{ run: "run-9" }]);
+      assert.equal((await sweepWith()).isClean, true);
+      assert.deepEqual([aws.state(), await store.read()], [before, undefined]);
+    });
+
+    it("does so even if the lock could not be read at first", async () => {
+      let reads = 0;
+      const read = () => (reads++ === 0 ? Promise.reject(new ExpectedError("no answer")) : store.read());
+      await sweepWith({ store: { ...store, read, isOnPlatform: true } });
+      assert.deepEqual(aws.state(), before);
+    });
+
+    it("keeps the lock while one of its faults can't be undone", async () => {
+      assert.equal((await sweepWith({ kinds: { faults: {}, probes: {} } })).isClean, false);
+      assert.equal((await store.read())?.run, "run-9");
+    });
+
+    it("keeps the lock while one of its faults is not due", async () => {
+      assert.deepEqual((await sweepWith({ expiredOnly: true })).undone, []);
+      assert.equal((await store.read())?.run, "run-9");
+    });
   });
 
   it("doesn't touch an unknown kind, and says what a human must do", async () => {
