@@ -3,7 +3,7 @@ import { stat } from "node:fs/promises";
 import { hostname } from "node:os";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { ignoreError, realClock } from "../../runner/core/index.ts";
-import { hasLocalLock, platformKey, type Environment } from "../../runner/environment/index.ts";
+import { hasLocalLock, platformDifference, type Environment } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
   allOf,
@@ -128,7 +128,7 @@ export async function leftHere(
   // A run that began with the chosen file counts even if that now describes another platform.
   const isHere = ({ started, folder }: LeftRun): boolean =>
     chosen === undefined ||
-    platformKey(chosen.environment) === platformKey(started.environment) ||
+    platformDifference(chosen.environment, started.environment) === undefined ||
     snapshotOfRun(folder, process.env)?.environmentFile === resolve(chosen.file);
   return [...(await leftRuns(out)), ...orphans].filter((run) => run.open.length > 0 && isHere(run));
 }

@@ -1,8 +1,8 @@
 import { basename, join, resolve } from "node:path";
 import { recoverWords, sweepWords, undoneText } from "../../reports/words/cleanup.ts";
-import { howToRecover, obstacleInWords } from "../../reports/words/left-runs.ts";
-import { exitCodes, ExpectedError, notOurs, realClock, Refused } from "../../runner/core/index.ts";
-import { differenceOf, lockHost, lockLeases, snapshotOf } from "../../runner/environment/index.ts";
+import { howToRecover, obstacleInWords, recoverWith } from "../../reports/words/left-runs.ts";
+import { advice, exitCodes, ExpectedError, notOurs, realClock, Refused } from "../../runner/core/index.ts";
+import { platformDifference, lockHost, lockLeases, snapshotOf } from "../../runner/environment/index.ts";
 import { journalFileName } from "../../runner/journal/index.ts";
 import {
   findCopy,
@@ -10,6 +10,7 @@ import {
   freeLock,
   hasJournal,
   leftBy,
+  localLockName,
   locksOfMachine,
   NotBegun,
   orphanedRuns,
@@ -18,6 +19,7 @@ import {
   type LeftRun,
   type LockRecord,
   type LockStore,
+  type Obstacle,
 } from "../../runner/recovery/index.ts";
 import { quoted } from "../../scenarios/shell.ts";
 import {
@@ -82,7 +84,9 @@ async function deadHere(options: RecoverOptions): Promise<LockRecord[]> {
   const dead = held.filter((record) => !isUnderWay(record));
   if (dead.length === 0) return [];
   const { environment } = (await chooseEnvironment(options, "name"))!;
-  return dead.filter((record) => record.environment === environment.name);
+  return dead.filter(
+    (record) => record.firstPlace === localLockName(environment) || record.environment === environment.name,
+  );
 }
 
 /** Dead runs that the locks reveal outside `--out`, each with a remedy. */
@@ -93,13 +97,21 @@ async function deadElsewhere(options: RecoverOptions): Promise<string[]> {
       const dead = (await recordsIn(stores)).filter(
         (held) => isOwn(held) && !held.record.undoing && !lives(held.record),
       );
-      return (await Promise.all(dead.map(({ record, store }) => leftBy(record, store)))).flat().map(obstacleInWords);
+      const left = await Promise.all(dead.map(({ record, store }) => leftBy(record, store)));
+      return Promise.all(left.flat().map(withRemedy));
     });
   } catch (error) {
     if (!(error instanceof ExpectedError)) throw error;
     warn(sweepWords.holderUnknown(error.message));
     return [];
   }
+}
+
+/** Somebody else's journal comes without its configuration, while a sweep needs only the user's own file. */
+async function withRemedy(obstacle: Obstacle): Promise<string> {
+  return obstacle.code === "not-undone" && !(await wasStartedHere(obstacle.run))
+    ? recoverWith(advice("recover --sweep"), obstacle.run)
+    : obstacleInWords(obstacle);
 }
 
 /**
@@ -148,7 +160,7 @@ async function environmentsFor(run: LeftRun, named: NamedPlatform | undefined): 
   let current: ChosenEnvironment | undefined;
   try {
     current = await chooseEnvironment(named ?? platformOf(run), named ? "named undo" : "undo");
-    const difference = current && differenceOf(current.environment, environment);
+    const difference = current && platformDifference(current.environment, environment);
     if (difference !== undefined)
       throw new ExpectedError(
         `${current!.file} is not the platform of run ${id} (environment ${environment.name}): its ${difference}; nothing was touched`,
@@ -216,7 +228,7 @@ async function closeRun(run: LeftRun, isOwn: boolean, named: NamedPlatform | und
   const platform = recorded.enter ? undefined : (recordedEnvironment(run.folder) ?? named);
   try {
     const chosen = platform && (await chooseEnvironment(platform, "lock"));
-    if (chosen && differenceOf(chosen.environment, recorded) === undefined) {
+    if (chosen && platformDifference(chosen.environment, recorded) === undefined) {
       if (!named) await requireTrusted(chosen, run);
       return void (await undoRun({ environment: chosen.environment, run, by, say: warn, onUndone() {} }));
     }

@@ -21,7 +21,10 @@ type UndoInput = Pick<CleanUpInput, "run" | "by" | "onUndone" | "refused" | "say
 export async function undoRun(input: UndoInput): Promise<boolean> {
   const { run, by, say } = input;
   const copy = snapshotOfRun(run.folder, process.env);
-  const environment = copy ? withCopiedFiles(input.environment, copy.path) : input.environment;
+  const given = copy ? withCopiedFiles(input.environment, copy.path) : input.environment;
+  // A colleague's file may have another name, and what the run left is marked with the run's.
+  const { name } = run.started.environment;
+  const environment = given.name === name ? given : { ...given, name };
   const kinds = await loadKinds();
   const isDone = await withWorld(
     environment,

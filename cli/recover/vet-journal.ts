@@ -15,7 +15,13 @@ import { isOwnRun } from "../trust/agreements.ts";
 import { recordText } from "./undo-run.ts";
 
 /** Whether this user started the run here, according to files that no checkout can bring along. */
-export async function wasStartedHere({ folder, started }: LeftRun): Promise<boolean> {
+export async function wasStartedHere({
+  folder,
+  started,
+}: {
+  readonly folder: string;
+  readonly started: { readonly run: string };
+}): Promise<boolean> {
   if (isOwnRun(folder) || findCopy(folder, process.env)?.path === resolve(folder)) return true;
   const held = await recordsIn(locksOfMachine(process.env, realClock));
   // A lock that was taken to recover a run says nothing about who started it.

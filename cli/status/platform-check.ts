@@ -3,7 +3,7 @@ import { hostname } from "node:os";
 import { statusWords } from "../../reports/words/status.ts";
 import type { Broken } from "../../runner/campaigns/index.ts";
 import { advice, messageOf, realClock, startTimeOf, withDeadline, type UndoRecord } from "../../runner/core/index.ts";
-import { differenceOf, type Environment } from "../../runner/environment/index.ts";
+import { platformDifference, type Environment } from "../../runner/environment/index.ts";
 import { checkRecordedFault, loadKinds } from "../../runner/kinds/index.ts";
 import type { World } from "../../runner/platform/index.ts";
 import { findCopy, findMarks, type LeftRun, type MarkedFault } from "../../runner/recovery/index.ts";
@@ -73,7 +73,7 @@ export function hasEndedLab({ started: { environment, by } }: LeftRun): boolean 
 export async function checkOpenFaults(run: LeftRun, search: PlatformSearch): Promise<string[]> {
   const { started, open, folder } = run;
   const isSearched =
-    search.environment !== undefined && differenceOf(search.environment, started.environment) === undefined;
+    search.environment !== undefined && platformDifference(search.environment, started.environment) === undefined;
   // A check is given what the journal says, and anybody's journal may have come with a checkout.
   const isOwn = journalNotOurs(folder) === undefined && (await wasStartedHere(run));
   const { faults } = await loadKinds();

@@ -20,12 +20,10 @@ import {
   holdText,
   isBetweenRuns,
   isLocal,
-  isOver,
   runNames,
   waitersOf,
   type LockRecord,
 } from "../../runner/recovery/index.ts";
-import { quoted } from "../../scenarios/shell.ts";
 import { stepInside } from "../inside.ts";
 import { follow, newProgress } from "../live/progress.ts";
 import { out as defaultOut, usualEnvironmentFile, type OptionsOf } from "../options.ts";
@@ -38,6 +36,7 @@ import { withStoredRuns } from "../store/last-runs.ts";
 import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts";
 import { sentenceLines } from "../../reports/terminal/columns.ts";
 import type { status as declared } from "./command.ts";
+import { diedWithLocks } from "./dead-holders.ts";
 import { checkOpenFaults, hasEndedLab, searchPlatform, type PlatformSearch } from "./platform-check.ts";
 
 /**
@@ -73,15 +72,10 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
       tried: open.flatMap(({ tried }) => tried ?? []),
       checked: checked[index]!,
     })),
-    ...locks
-      .filter(
-        ({ record }) =>
-          !lives(record) && !isOver(record, realClock) && !left.some(({ started }) => started.run === record.run),
-      )
-      .map(({ record, store }) => ({
-        what: statusWords.diedWithLock(record, store.where),
-        todo: `firedrill recover ${quoted(record.folder)}`,
-      })),
+    ...(await diedWithLocks(
+      locks.filter(({ record }) => !left.some(({ started }) => started.run === record.run)),
+      search.environment !== undefined,
+    )),
     ...(search.environment ? await lostRuns(locks) : [])
       .filter(({ run }) => !left.some(({ started }) => started.run === run))
       .map((record) => ({

@@ -105,7 +105,7 @@ export const recoverWords = {
   retryWith: (file: string) =>
     `the run's own configuration did not undo everything; retrying with ${file} as it is now`,
   noEnvironment: (run: string, why: string) =>
-    `run ${run} has not been undone: this machine has no snapshot of its configuration, and its environment file can't be used instead.\n${why}\nRestore the file that the run used, and name it with --env.`,
+    `run ${run} has not been undone: this machine has no snapshot of its configuration, and its environment file can't be used instead.\n${why}\nRestore the file that the run used, and name it with --env. Or use another file for the same platform: ${advice("recover --sweep")}`,
   foreign: (folder: string, environment: string) =>
     `${visible(folder)} is not a run that you started on this machine. In environment ${environment}, its journal would undo:`,
   outOfReach: (what: string, folder: string) =>

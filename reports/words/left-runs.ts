@@ -11,9 +11,13 @@ import { markFindingInWords } from "./marks.ts";
 export const recoverIn = (run: string, out: string): string => `firedrill recover ${quoted(run)} --out ${quoted(out)}`;
 
 /** How to undo what a run has left, in one line. */
-export function howToRecover({ folder, open, started }: LeftRun): string {
+export function howToRecover(run: LeftRun): string {
+  return recoverWith(recoverIn(basename(run.folder), dirname(run.folder)), run);
+}
+
+export function recoverWith(command: string, { open, started }: LeftRun): string {
   const faults = open.map(({ id }) => id).join(", ");
-  return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: ${recoverIn(basename(folder), dirname(folder))}`;
+  return `run ${started.run} did not undo fault${open.length === 1 ? "" : "s"} ${faults}; recover with: ${command}`;
 }
 
 export function obstacleInWords(obstacle: Obstacle): string {

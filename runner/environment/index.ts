@@ -105,3 +105,4 @@ export { compareStamps, reachedScriptDigests, stampSharedInputs } from "./reache
 export { displacedScript, replacedInputs, undoDigest, withRecordedScripts } from "./recorded-scripts.ts";
 export { denyProblems } from "./deny-entries.ts";
 export { maxFaultDurationMs, whyTooLong } from "./fault-minutes.ts";
+export { platformDifference } from "./same-platform.ts";

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { differenceOf, platformKey } from "../../../runner/environment/environment.ts";
+import { environmentSchema, platformDifference } from "../../../runner/environment/index.ts";
 import { sampleEnvironment } from "../sample-platform.ts";
 
 const kubernetes = { kubeconfig: "/k", context: "c" };
@@ -35,5 +36,29 @@ describe("a platform's key", () => {
     const by = (context: string) => sampleEnvironment({ kubernetes: { kubeconfig: "/k", context, clusterUid: "u" } });
     assert.equal(differenceOf(by("one"), by("two")), undefined);
     assert.match(differenceOf(by("one"), sampleEnvironment({ kubernetes }))!, /^kubernetes is "u", not "c"$/);
+  });
+});
+
+describe("two files with different names", () => {
+  const aws = { accountId: "123456789012", region: "eu-west-1" };
+  const compared = (one: object, other = one) =>
+    platformDifference(
+      environmentSchema.parse({ name: "a", ...one }),
+      environmentSchema.parse({ name: "b", ...other }),
+    );
+
+  it("mean one platform if they identify the same", () => {
+    assert.equal(compared({ kubernetes: { ...kubernetes, clusterUid: "u" } }), undefined);
+    assert.equal(compared({ aws }), undefined);
+  });
+
+  it("differ if they identify none, or different ones", () => {
+    for (const difference of [
+      compared({}),
+      compared({ aws, kubernetes }),
+      compared({ aws }, { aws: { ...aws, region: "us-east-1" } }),
+      compared({ machines: [{ name: "m1" }] }, { machines: [{ name: "m2" }] }),
+    ])
+      assert.equal(difference, 'name is "a", not "b"');
   });
 });
