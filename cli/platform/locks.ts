@@ -13,7 +13,9 @@ import {
   leftBy,
   isBetweenRuns,
   seemsAlive,
+  isCounterpart,
   localLockName,
+  localLockOf,
   locksOfMachine,
   lockStore,
   leftRuns,
@@ -133,16 +135,30 @@ export async function leftHere(
   return [...(await leftRuns(out)), ...orphans].filter((run) => run.open.length > 0 && isHere(run));
 }
 
+export interface HoldInForce {
+  readonly store: Pick<LockStore, "hold" | "where">;
+  readonly hold: Hold;
+  /** The part of it that was set in a shared lock's counterpart on this machine, where nobody else looks. */
+  readonly onlyHere: { readonly hold: Hold; readonly where: string } | undefined;
+}
+
 /** A hold that was set in several of this machine's locks counts once. */
-export async function holdsIn(
-  stores: readonly LockStore[],
-): Promise<{ store: Pick<LockStore, "hold" | "where">; hold: Hold }[]> {
-  const read = await Promise.all(stores.map(async (store) => ({ store, hold: await store.hold.read() })));
-  const held = read.flatMap(({ store, hold }) => (hold ? [{ store, hold }] : []));
+export async function holdsIn(stores: readonly LockStore[]): Promise<HoldInForce[]> {
+  const read = await Promise.all(
+    stores.map(async (store) => ({ store, hold: await store.hold.read(), onlyHere: await holdInCounterpart(store) })),
+  );
+  const held = read.flatMap(({ hold, ...rest }) => (hold ? [{ ...rest, hold }] : []));
   return [...Map.groupBy(held, ({ hold }) => JSON.stringify(hold)).values()].map((same) => ({
     store: { where: same[0]!.store.where, hold: allOf(() => same.map(({ store }) => store.hold)) },
     hold: same[0]!.hold,
+    onlyHere: same.find(({ onlyHere }) => onlyHere)?.onlyHere,
   }));
+}
+
+async function holdInCounterpart(store: LockStore): Promise<HoldInForce["onlyHere"]> {
+  const local = isCounterpart(store) ? store : localLockOf(store);
+  const hold = await local?.hold.read();
+  return local && hold && { hold, where: local.where };
 }
 
 /** Probe results are written every second or so: if a run is silent for this long, it or its machine is dead. */

@@ -15,6 +15,7 @@ import { meant } from "../../scenarios/nearest.ts";
 import { heldLocks, lives, locksAndHolds, withStores } from "../platform/locks.ts";
 import type { OptionsOf } from "../options.ts";
 import type { status } from "./command.ts";
+import { onlyHereText, shownHolds } from "./holds.ts";
 import { requireNoneInForce } from "./still-in-force.ts";
 import { print, printJson, warn } from "../terminal/output.ts";
 
@@ -32,8 +33,11 @@ export async function locksCommand(options: OptionsOf<typeof status>): Promise<n
   else if (held.length === 0) print(lockWords.none);
   else
     for (const { store, record } of held) print(lockWords.held(record, store.where, stateOf(record), endsAt(record)));
-  if (!options.json) for (const { hold } of holds) print(`on hold: ${holdText(hold)}`);
-  return exitCodes.held;
+  for (const hold of shownHolds(holds)) {
+    if (hold.isOnlyHere) (options.json ? warn : print)(`on hold: ${onlyHereText(hold)}`);
+    else if (!options.json) print(`on hold: ${holdText(hold)}`);
+  }
+  return holds.some(({ onlyHere }) => onlyHere) ? exitCodes.inconclusive : exitCodes.held;
 }
 
 async function breakLockOf(

@@ -37,11 +37,13 @@ import { printJson, terminalColumns, visibleLines } from "../terminal/output.ts"
 import { sentenceLines } from "../../reports/terminal/columns.ts";
 import type { status as declared } from "./command.ts";
 import { diedWithLocks } from "./dead-holders.ts";
+import { onlyHereText, shownHolds } from "./holds.ts";
 import { checkOpenFaults, hasEndedLab, searchPlatform, type PlatformSearch } from "./platform-check.ts";
 
 /**
  * Read-only.
- * @returns 0 if nothing is broken, 6 if something is, 4 if that is unknown, as when no platform was searched
+ * @returns 0 if nothing is broken, 6 if something is, 4 if that is unknown, as when no platform was searched, or if
+ *   a hold has not reached the shared lock
  */
 export async function statusCommand(options: OptionsOf<typeof declared>): Promise<number> {
   const out = (options.out === defaultOut.default && (await outOfSchedule(options.state))) || options.out;
@@ -97,7 +99,7 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   const waiting = locks.flatMap(({ record }) => waitersOf(record, realClock));
   const status: Status = {
     ...(options.state === undefined ? {} : { schedule: await scheduleStatus(options.state) }),
-    ...(holds.length > 0 && { holds: holds.map(({ store, hold }) => ({ ...hold, where: store.where })) }),
+    ...(holds.length > 0 && { holds: shownHolds(holds) }),
     last: await withStoredRuns(
       await lastRuns(
         out,
@@ -125,7 +127,8 @@ export async function statusCommand(options: OptionsOf<typeof declared>): Promis
   if (options.json) printJson(status);
   else process.stdout.write(visibleLines(statusText(status, terminalColumns(process.stdout))));
   if (broken.length > 0) return exitCodes.notUndone;
-  return status.unknown.length > 0 || !search.environment ? exitCodes.inconclusive : exitCodes.held;
+  const isPartlyHeld = holds.some(({ onlyHere }) => onlyHere);
+  return isPartlyHeld || status.unknown.length > 0 || !search.environment ? exitCodes.inconclusive : exitCodes.held;
 }
 
 /** Where a schedule put its last run. Its scheduler often runs in another folder than whoever asks. */
@@ -220,7 +223,11 @@ export function statusText(
   const { scheduler, next = [], open = [] } = schedule ?? {};
   const lines = Object.entries({
     "on hold":
-      holds?.map((hold) => `${holdText(hold)}, in ${hold.where}; lift it with: ${advice("stop --release")}`) ?? [],
+      holds?.map((hold) =>
+        hold.isOnlyHere
+          ? onlyHereText(hold)
+          : `${holdText(hold)}, in ${hold.where}; lift it with: ${advice("stop --release")}`,
+      ) ?? [],
     ...(schedule && {
       scheduler: [statusWords.scheduler(scheduler)],
       "next slots": or(next.map(slotText), "none"),

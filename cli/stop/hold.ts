@@ -87,16 +87,25 @@ async function holdAndStop(reason: string, store: LockStore, environment: Enviro
   const stoppedHere = await stopHereIfDown(store);
   const own = holdBy(reason);
   const all = separate(await addHold(store.hold, own).catch((error: unknown) => holdOnlyHere(store, own, error)));
-  const earlier = joined(all.filter(({ since }) => since !== own.since));
   if (!all.some(({ since }) => since === own.since))
     throw new ExpectedError(
       `the hold can't be written next to ${store.where}; add this to the environment file: ${sharedLockLine(environment)}`,
     );
+  const replaced = await releaseOwnHere(store, own);
+  const earlier = joined(all.filter(({ since }) => ![own, ...replaced].some((one) => one.since === since)));
   print(onHoldText(own));
   if (earlier) print(`it was already on hold: ${holdText(earlier)}`);
   if (!environment || !hasSharedLock(environment)) print(howFarItHolds(store, environment));
   const held = await holdersOf(store, realClock);
   return held.length > 0 ? stopAll(held) : (stoppedHere ?? exitCodes.held);
+}
+
+/** A hold in the shared lock replaces the one that its author could only set on this machine. @returns the latter */
+async function releaseOwnHere(store: LockStore, own: Hold): Promise<Hold[]> {
+  const place = localLockOf(store)?.hold;
+  const replaced = separate(await place?.read()).filter(({ by }) => by === own.by);
+  if (place && replaced.length > 0) await releaseHolds(place, replaced);
+  return replaced;
 }
 
 /** A run on this machine doesn't wait for a store that is down. @returns the exit code, if there was such a run */

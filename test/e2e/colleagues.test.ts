@@ -1,12 +1,13 @@
 // Two people share a platform and its lock. Their environment files have different names.
 import assert from "node:assert/strict";
-import { execFile, spawnSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { environmentSchema } from "../../runner/environment/index.ts";
 import { writeDeadRun } from "../runner/recovery/dead-run.ts";
 import { newMachine } from "../runner/recovery/lock/contenders.ts";
-import { put, root, tempFolder } from "../scratch.ts";
+import { freePorts, put, root, tempFolder } from "../scratch.ts";
+import { startLocalEtcd, type LocalEtcd } from "./local-etcd.ts";
 
 /** Runs firedrill in a folder of its own, with that file as `env.json`. */
 function userOf(file: object) {
@@ -44,4 +45,39 @@ describe("a colleague's dead run", function () {
         assert.equal(code, 6);
       }
     });
+});
+
+describe("a hold that was set while the platform was out of reach", function () {
+  this.timeout("3m");
+  let etcd: LocalEtcd;
+  before(async () => (etcd = await startLocalEtcd(1)));
+  after(() => etcd.close());
+
+  it("is shown as being only on this machine, until the command is repeated", async () => {
+    const { endpoints } = etcd;
+    const status = execFileSync("etcdctl", ["--endpoints", endpoints[0]!, "endpoint", "status", "-w", "fields"]);
+    const clusterId = /"ClusterID" : (\d+)/.exec(status.toString())![1];
+    const ana = userOf({ name: "a", etcd: { endpoints, clusterId } });
+    const bob = userOf({ name: "b", etcd: { endpoints, clusterId } });
+    const closed = [`http://127.0.0.1:${(await freePorts(1))[0]}`];
+    const folder = tempFolder();
+    put(folder, "down.json", JSON.stringify({ name: "a", etcd: { endpoints: closed, clusterId } }));
+    assert.match(
+      (await ana("stop", "--hold", "incident 43", "--env", join(folder, "down.json"))).text,
+      /may only apply/,
+    );
+
+    for (const more of [[], ["--locks"]]) {
+      const { code, text } = await ana("status", ...more, ...env);
+      assert.match(text, /only exists on this machine, .*: firedrill stop --hold 'incident 43' --env env\.json$/m);
+      assert.equal(code, 4);
+    }
+
+    assert.equal((await ana("stop", "--hold", "incident 43", ...env)).code, 0);
+    for (const user of [ana, bob]) {
+      const { code, text } = await user("status", ...env);
+      assert.match(text, /^on hold +incident 43 \([^)]*\), in /);
+      assert.equal(code, 0);
+    }
+  });
 });

@@ -20,7 +20,11 @@ export interface Status {
     readonly open: readonly string[];
   };
   /** Environments on hold, each with its lock's location; omitted if there are none. */
-  readonly holds?: readonly (Hold & { readonly where: string })[];
+  readonly holds?: readonly (Hold & {
+    readonly where: string;
+    /** The lock is shared, but the hold didn't reach it. */
+    readonly isOnlyHere?: true;
+  })[];
   /** Each drill's newest run, newest first. */
   readonly last: readonly LastRun[];
   /** Runs in progress, which will undo their own faults. */
