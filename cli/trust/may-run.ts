@@ -39,9 +39,12 @@ export async function requireMayRun({
     const lines = all.flatMap((one) => (isAgreed(file, one) ? [] : `  ${one.says}`));
     return lines.length === 0 ? [] : [`${subject} would ${what} that you haven't agreed to:`, ...lines];
   };
+  // A campaign takes its lock on the platform before it asks anybody, so its prompt comes too late to protect a login.
+  // Where nobody is asked, the check below refuses even a trusted file.
+  const needsConsentToSend = chooser === undefined || (by !== undefined && !yes);
   const strange = [
     ...unagreed("run programs", await programsOf(environment)),
-    ...(chooser === undefined ? unagreed("send secrets to addresses", await secretsSentBy({ environment, file })) : []),
+    ...(needsConsentToSend ? unagreed("send secrets to addresses", await secretsSentBy({ environment, file })) : []),
   ];
   if (strange.length > 0) {
     throw new ExpectedError(

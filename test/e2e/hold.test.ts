@@ -41,7 +41,7 @@ describe("an environment on hold", function () {
     put(service.folder, "environments/default.yaml", `name: small\nlock: { file: ${join(service.folder, "lock")} }\n`);
     await service.expect(0, "stop", "--hold", "migration");
     assert.match(textAt(service.folder, "lock.hold"), /migration/);
-    assert.match((await service.expect(4, "status")).stdout, /^on hold +migration/);
+    assert.match((await service.expect(0, "status")).stdout, /^on hold +migration/);
     assert.match((await service.expect(0, "status", "--locks")).stdout, /on hold: migration/);
     assert.match((await service.expect(0, "stop", "--release")).stdout, /^released: migration/);
   });

@@ -163,12 +163,16 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
     assert.ok(calls > 0, "this server hears who calls it");
   });
 
-  it("gets a warning before the prompt, which says where secrets may go", async () => {
-    const { stderr } = await firedrill(2, "gate", "pr/suite.yaml");
-    assert.match(
-      stderr,
-      /^warning: pr\/suite\.yaml chooses the environment pr\/theirs\.yaml, and so where credentials, such as \$\{env:CI_TOKEN\}, \$\{file:\.\.\/secret\}, may go: http:\/\/127\.0\.0\.1:\d+\. .*--env theirs=pr\/theirs\.yaml$/m,
-    );
+  it("gets no secret before the prompt, although the lock is on the platform that it chooses", async () => {
+    for (const command of [
+      ["gate", "pr/suite.yaml"],
+      ["gameday", "run", "pr/gameday.yaml"],
+    ]) {
+      const ended = await firedrill(2, ...command);
+      assert.match(ended.stderr, /chooses the environment pr\/theirs\.yaml, which would send secrets/);
+      assert.match(ended.stderr, /etcd\.password: \$\{env:CI_TOKEN\}, to http:\/\/127\.0\.0\.1:\d+/);
+      nothingHeard(ended);
+    }
   });
 
   describe("with a drill", () => {
