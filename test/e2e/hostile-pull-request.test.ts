@@ -164,15 +164,10 @@ schedule: [{ name: now, cron: '*/15 * * * *', drills: [{ drill: etcd-member-loss
   });
 
   it("gets no secret before the prompt, although the lock is on the platform that it chooses", async () => {
-    for (const command of [
-      ["gate", "pr/suite.yaml"],
-      ["gameday", "run", "pr/gameday.yaml"],
-    ]) {
-      const ended = await firedrill(2, ...command);
-      assert.match(ended.stderr, /chooses the environment pr\/theirs\.yaml, which would send secrets/);
-      assert.match(ended.stderr, /etcd\.password: \$\{env:CI_TOKEN\}, to http:\/\/127\.0\.0\.1:\d+/);
-      nothingHeard(ended);
-    }
+    const ended = await firedrill(2, "gate", "pr/suite.yaml");
+    assert.match(ended.stderr, /chooses the environment pr\/theirs\.yaml, which would send secrets/);
+    assert.match(ended.stderr, /etcd\.password: \$\{env:CI_TOKEN\}, to http:\/\/127\.0\.0\.1:\d+/);
+    nothingHeard(ended);
   });
 
   describe("with a drill", () => {

@@ -117,7 +117,7 @@ describe("a harness with only the printed roles", function () {
     ownToken = token.trim();
     const kubeconfig = cluster.api.kubeconfigWith({ user: { token: token.trim() } });
     const environment = { name: "staging", kubernetes: { kubeconfig, context: "local", namespaces: ["shop"] } };
-    put(folder, "staging.yaml", stringify(environment));
+    put(folder, "staging.yaml", stringify({ ...environment, ...openNamespaces }));
     world = withPlayedContainers(worldFor(environment));
   });
   after(async () => {

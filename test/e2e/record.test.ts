@@ -89,7 +89,7 @@ describe("the record of runs", function () {
       [],
     );
     assert.ok(!`${said} ${service.posted.map(({ body }) => body).join()}`.includes(marked), said);
-    assert.match(second, /Z-during-echo-upgrade-/);
+    assert.match(second, /Z-during-echo-[\da-f]{4}$/);
     assert.ok(service.posted.some(({ path }) => path === `/hook?key=${marked}-hook`));
   });
 

@@ -157,8 +157,9 @@ describe("programs named by a checkout's files", () => {
         "../suite.yaml",
         "name: s\nwhole: { within: 100ms }\nenvironments: { there: { env: any.yaml } }\ndrills: [{ drill: pod-kill, in: there }]\n",
       );
+      // The plugin gives no credentials, so the gate can't take its lock.
       await firedrill(
-        4,
+        2,
         "gate",
         "../suite.yaml",
         "--env",
