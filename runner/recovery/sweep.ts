@@ -24,6 +24,7 @@ import type { World } from "../platform/index.ts";
 import type { ManualUndo } from "./lock/record.ts";
 import { expiryOf } from "./marks.ts";
 import { checkCluster, requireAccount } from "./recover.ts";
+import { markedPlatforms, type Holder } from "./lock/record.ts";
 
 /** What one fault of one run has left on the platform, according to its ownership tags. */
 export interface FoundFault {
@@ -83,7 +84,7 @@ export interface SweepInput {
    * The dead runs behind the lock that broke something, and when they were last known to be alive (UTC). The sweep waits
    * for their tags to show up, and undoes them under any environment's name, since it is about to release their lock.
    */
-  readonly died?: readonly { readonly run: string; readonly renewed: string }[];
+  readonly died?: readonly Pick<Holder, "run" | "renewed" | "platforms">[];
   /** Leaves alone what isn't overdue: its run may be alive on a machine that doesn't share the lock. */
   readonly expiredOnly?: boolean | undefined;
   /** The environment that a run began with, if this machine has its snapshot. */
@@ -156,7 +157,7 @@ export async function sweep(input: SweepInput): Promise<Swept> {
     hasToldWhom ||= awaited.length > 0;
     if (isQuiet && awaited.length === 0) {
       const stuck = sorted.found.filter(({ key }) => !notUndone.has(key)).map(({ found }) => stillTagged(found, world));
-      const forHuman = [...notUndone.values(), ...stuck, ...sorted.strange, ...notSearched(look)];
+      const forHuman = [...notUndone.values(), ...stuck, ...sorted.strange, ...notSearched(look, input)];
       const marked = new Set(sorted.found.map(({ key }) => key));
       return {
         undone: [...undone].flatMap(([key, found]) => (marked.has(key) ? [] : [found])),
@@ -207,15 +208,25 @@ export async function previewSweep(
   await requireAccount(world);
   const look = await findTaggedResources(world, () => checkCluster(world));
   const { strange, ...rest } = await sortOut(look.seen, scope);
-  return { ...rest, forHuman: [...strange, ...notSearched(look)], ...leftOut(look) };
+  return { ...rest, forHuman: [...strange, ...notSearched(look, scope)], ...leftOut(look) };
 }
 
 function leftOut({ skipped, forbidden }: Look): Pick<Look, "skipped" | "forbidden"> {
   return { ...(skipped && { skipped }), ...(forbidden && { forbidden }) };
 }
 
-function notSearched({ unseen }: Look): Stuck[] {
-  return unseen.map(({ what, why }) => ({ code: "not-searched", what, why }));
+/** A dead run may have held this lock with a file that describes more platforms than the sweep's. */
+function notSearched({ unseen }: Look, { world, died = [] }: SweepScope): Stuck[] {
+  const own = markedPlatforms(world.environment);
+  const undescribed = died.flatMap(({ run, platforms = [] }) =>
+    platforms
+      .filter((section) => !own.includes(section))
+      .map((section) => ({
+        what: `what run ${run} may have left under ${section}`,
+        why: `this environment file has no ${section} section`,
+      })),
+  );
+  return [...unseen, ...undescribed].map(({ what, why }) => ({ code: "not-searched", what, why }));
 }
 
 /** Tags on something that was just broken may not be visible yet. */

@@ -21,10 +21,10 @@ import {
 } from "./holder.ts";
 import { leftBy, whyNot, type RecoveryWords } from "./obstacle.ts";
 import type { EnvironmentLock } from "./places.ts";
-import { lastsMs, type Holder, type LockRecord, type Waiter } from "./record.ts";
+import { markedPlatforms, lastsMs, type Holder, type LockRecord, type Waiter } from "./record.ts";
 
 export interface AcquireInput {
-  readonly environment: Pick<Environment, "name"> & Partial<Pick<Environment, "limits">>;
+  readonly environment: Pick<Environment, "name"> & Partial<Pick<Environment, "limits" | "aws" | "kubernetes">>;
   readonly store: EnvironmentLock;
   /** See `EnvironmentLock.key`. */
   readonly firstPlace?: string | undefined;
@@ -62,7 +62,9 @@ export function holderFor(input: AcquireInput): Holder {
   const times = { since: now, renewed: now, lastsMs };
   const file = environment.limits && writtenIn(environment.limits);
   const origin = { folder: resolve(folder), ...(file && { file: resolve(file) }), ...(job && { job }) };
-  return { run, environment: environment.name, ...process, ...times, ...origin, ...(firstPlace && { firstPlace }) };
+  const platforms = markedPlatforms(environment);
+  const where = { ...(firstPlace && { firstPlace }), ...(platforms.length > 0 && { platforms }) };
+  return { run, environment: environment.name, ...process, ...times, ...origin, ...where };
 }
 
 interface Busy {

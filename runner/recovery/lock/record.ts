@@ -35,6 +35,8 @@ const holder = z.object({
   job: z.string().optional(),
   /** Identifies the first of the places in which it holds its lock. */
   firstPlace: z.string().optional(),
+  /** The sections of its environment file that a sweep needs in order to find its faults, such as `aws`. */
+  platforms: z.array(z.string()).optional(),
 });
 
 export type Holder = Readonly<z.output<typeof holder>>;
@@ -106,6 +108,11 @@ export function brokenBy(held: LockRecord): readonly LockRecord[] {
 
 function withDisplaced(held: LockRecord): readonly LockRecord[] {
   return [held, ...(held.displaced ? withDisplaced(held.displaced) : [])];
+}
+
+/** The platforms that keep the markers of faults, and that this environment describes. */
+export function markedPlatforms(environment: { readonly aws?: unknown; readonly kubernetes?: unknown }): string[] {
+  return (["aws", "kubernetes"] as const).filter((section) => environment[section] !== undefined);
 }
 
 export const lastsMs = 60_000;

@@ -225,6 +225,14 @@ describe("a sweep", () => {
       assert.deepEqual(aws.state(), before);
     });
 
+    it("keeps the lock if that run's file has a platform that the sweep's lacks", async () => {
+      await store.change((held) => ({ ...held!, platforms: ["aws", "kubernetes"] }));
+      const swept = await sweepWith({ world: { ...world, environment: { ...world.environment, aws: undefined } } });
+      assert.equal(swept.isClean, false);
+      assert.equal((await store.read())?.run, "run-9");
+      assert.equal((await sweepWith()).isClean, true);
+    });
+
     it("keeps the lock while one of its faults can't be undone", async () => {
       assert.equal((await sweepWith({ kinds: { faults: {}, probes: {} } })).isClean, false);
       assert.equal((await store.read())?.run, "run-9");
