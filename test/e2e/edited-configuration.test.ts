@@ -76,7 +76,7 @@ describe("configuration that is edited", function () {
 
     it("stops a gate before its next fault if a checkout replaces a file that a script reads", async () => {
       const run = ["sh", "-c", "cat target.txt >> hits; touch down; until [ -e go ]; do sleep 0.05; done"];
-      service.environment({ commands: { down: { run, undo: ["rm", "-f", "down"], inForce: ["test", "-e", "down"] } } });
+      service.environment({ commands: { down: { ...downCommand, run } } });
       checkOut("staging");
       const running = service.start([...gate, ...env]);
       await eventually("the first fault", () => service.isDown(), patiently);
