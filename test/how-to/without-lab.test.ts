@@ -114,7 +114,8 @@ describe("the how-tos that need no lab", function () {
         "pod-kill": `${service.folder}/long.json`,
       },
     });
-    assert.match(textAt(home, "run.log"), /The run was interrupted: firedrill stop/);
+    // The command sets the hold and then asks the run to stop, and the run may notice either first.
+    assert.match(textAt(home, "run.log"), /The run was interrupted: (firedrill stop|the environment was put on hold)/);
     assert.deepEqual(globSync("down", { cwd: home }), []);
   });
 
