@@ -40,8 +40,7 @@ const at = (name) => ${JSON.stringify(outside)} + "/" + name;
 const has = (name) => fs.existsSync(at(name));
 const read = (name) => fs.readFileSync(at(name), "utf8");
 const write = (name, text) => { fs.writeFileSync(at(name + "~"), String(text)); fs.renameSync(at(name + "~"), at(name)); };
-const all = [{ name: "a", zone: "east", labels: { chaos: "yes" } }, { name: "b", zone: "east" }, { name: "c", zone: "west" }]
-  .map((one) => ({ ...one, labels: { ...one.labels, kind: "switch" } }));
+const all = [{ name: "a", zone: "east", labels: { chaos: "yes" } }, { name: "b", zone: "east" }, { name: "c", zone: "west" }].map((one) => ({ ...one, labels: { ...one.labels, kind: "switch" } }));
 export default defineFault({
   name: "off", noun: "switch", summary: "turns switches off", wording: { participle: "turned off" },
   schema: z.object({ to: z.string().default("off").describe("The position"), password: z.string().optional() }),
