@@ -154,7 +154,7 @@ export function maskForProgram(args: readonly string[], variables: Readonly<Reco
  */
 export function maskForEchoes(sent: readonly string[], mask: Pick<Mask, "text">): Pick<Mask, "text"> {
   const own = createMask();
-  for (const value of sent.flatMap((one) => [one, one.replace(/^\w+ +/, "")]))
+  for (const value of sent.flatMap((one) => [one, one.replace(/^\w{1,64} +/, "")]))
     if (whyNotMaskable(value) === undefined) own.add(value, { of: "a setting" });
   return { text: (text) => own.text(mask.text(text)) };
 }

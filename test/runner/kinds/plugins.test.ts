@@ -140,7 +140,8 @@ describe("a plugin", () => {
         sections: { traffic, credentials: { "bank.test": login } },
       });
       const reasons = [await check(), await check(), await check(), await check()].map(({ why }) => why);
-      await eventually("its output", () => shown.length > 0);
+      // A line that came late would count as the next plugin's.
+      await eventually("the output of every check", () => shown.length === reasons.length && failures.length > 0);
       return [...reasons, ...failures, shown[0]].join("\n").replaceAll("[hidden, see quoteResponses]", "…");
     };
     const said = await saidWith({ token: "a-token" });

@@ -34,7 +34,7 @@ describe("an environment file", () => {
   it("that is protected lets nothing be hit without a shared lock, and is given the line to add", async () => {
     const keys = { protected: true, optIn, limits: { instances: 1 } };
     const onlyAws = { ...keys, etcd: undefined };
-    assert.match((await refusals(onlyAws, kill)).join(), /its lock is on this machine alone.*\n {2}store: s3:/);
+    assert.match((await refusals(onlyAws, kill)).join(), /its lock is on this machine alone.*\nstore: s3:/);
     assert.deepEqual(await refusals({ ...onlyAws, store: "/mnt/team" }, kill), []);
     assert.deepEqual(await refusals(keys, kill), [], "etcd keeps the lock");
   });
