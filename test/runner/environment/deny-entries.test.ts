@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
-import { createMask } from "../../../runner/core/index.ts";
+import { type Target, createMask } from "../../../runner/core/index.ts";
 import { denyProblems, parseEnvironment, type Environment } from "../../../runner/environment/index.ts";
 import { refusalsFor } from "../../../runner/planning/guard.ts";
-import { guardInput } from "../planning/sample-plan.ts";
-import { samplePlatform } from "../sample-platform.ts";
+import { faultOn, machinesOf, guardInput } from "../planning/sample-plan.ts";
+import { sampleEnvironment, samplePlatform } from "../sample-platform.ts";
+import { targetPolicyRefusals } from "../../../runner/planning/target-policy.ts";
 
 const read = (deny: string, isStrict = false): Promise<Environment> =>
   parseEnvironment(`name: staging\nkubernetes: { kubeconfig: k, context: c }\ndeny:\n  ${deny}\n`, "staging.yaml", {
@@ -52,6 +53,17 @@ describe("an entry in deny", () => {
   labels: { app.kubernetes.io/name: ['*', Web_1.2] }
   tags: { 'Cost Center': Retail Banking, 'aws:autoscaling:groupName': 'vault-*' }`);
     assert.deepEqual(denyProblems(environment), []);
+  });
+
+  it("protects an etcd member by its own name, whatever is hit to take it down", () => {
+    const platform = samplePlatform({ member: (n) => ({ name: `m${n}` }) });
+    const machine = machinesOf(platform, 1)[0]!;
+    const refusals = (target: Target, name: string): string[] =>
+      targetPolicyRefusals(faultOn([target]), sampleEnvironment({ deny: { names: [name] } }), platform);
+    for (const kind of ["instance", "process", "member"] as const) {
+      assert.match(refusals({ ...machine, kind }, "m1").join(), /deny\.names: m1/);
+      assert.deepEqual(refusals({ ...machine, kind }, "m2"), []);
+    }
   });
 
   it("makes the guard refuse every drill, and validate name its line", async () => {

@@ -33,17 +33,6 @@ describe("an environment's target policy", () => {
     return targetPolicyRefusals(fault, sampleEnvironment({ kubernetes, ...rules }), see(aws.inventory()));
   }
 
-  it("protects an etcd member by its own name, whatever is hit to take it down", () => {
-    const renamed = ({ etcd, ...rest }: Inventory): Inventory => ({
-      ...rest,
-      etcd: { ...etcd!, members: etcd!.members.map((one, index) => ({ ...one, name: `m${index + 1}` })) },
-    });
-    for (const fault of [machines(1), processOn(1), member(1)]) {
-      assert.match(refusals(fault, { deny: { names: ["m1"] } }, renamed).join(), /deny\.names: m1/);
-      assert.deepEqual(refusals(fault, { deny: { names: ["m2"] } }, renamed), []);
-    }
-  });
-
   it("opts many groups in with commands of at most 25 tags, which is all that Auto Scaling takes", () => {
     const [said = ""] = refusals(groups(...aws.groups.keys()), { optIn: { tags: { a: "1", b: "2", c: "3" } } });
     assert.deepEqual(
