@@ -9,7 +9,7 @@ import { warn } from "../terminal/output.ts";
 export async function notifyStuck(all: readonly Stuck[], environment: Environment): Promise<void> {
   const at = new Date(realClock.wall()).toISOString();
   const faults = all.flatMap((stuck) => {
-    if (stuck.code === "not-searched") return [];
+    if (stuck.code === "not-searched" || stuck.code === "not-described") return [];
     const about = "found" in stuck ? stuck.found : "untagged" in stuck ? stuck.untagged : stuck;
     return { drill: "", since: at, ...about, words: stuckInWords(stuck) };
   });

@@ -40,6 +40,12 @@ export function stuckInWords(stuck: Stuck): ForHuman {
       why: `it was undone, but ${stuck.things.join(", ")} still carries the ownership tags`,
       todo: `check that it is healthy, then remove the ownership tags:${commandLines(...stuck.untag.flatMap(linesOf))}`,
     };
+  if (stuck.code === "not-described")
+    return {
+      what: `what run ${stuck.run} may have left under ${stuck.section}`,
+      why: `could not be searched: this environment file has no ${stuck.section} section`,
+      todo: "sweep again with a file that has one",
+    };
   if (stuck.code === "not-searched")
     return {
       what: stuck.what,

@@ -53,6 +53,7 @@ export type Stuck =
       readonly code: "untagged";
       readonly untagged: Readonly<Record<"run" | "fault" | "host" | "folder", string> & { byHand: ManualUndo }>;
     }
+  | { readonly code: "not-described"; readonly run: string; readonly section: string }
   | { readonly code: "not-searched"; readonly what: string; readonly why: string }
   | (Unswept & Readonly<Record<"thing" | "run" | "fault" | "untag", string>>);
 
@@ -219,14 +220,9 @@ function leftOut({ skipped, forbidden }: Look): Pick<Look, "skipped" | "forbidde
 function notSearched({ unseen }: Look, { world, died = [] }: SweepScope): Stuck[] {
   const own = markedPlatforms(world.environment);
   const undescribed = died.flatMap(({ run, platforms = [] }) =>
-    platforms
-      .filter((section) => !own.includes(section))
-      .map((section) => ({
-        what: `what run ${run} may have left under ${section}`,
-        why: `this environment file has no ${section} section`,
-      })),
+    platforms.flatMap((section): Stuck[] => (own.includes(section) ? [] : [{ code: "not-described", run, section }])),
   );
-  return [...unseen, ...undescribed].map(({ what, why }) => ({ code: "not-searched", what, why }));
+  return [...unseen.map(({ what, why }): Stuck => ({ code: "not-searched", what, why })), ...undescribed];
 }
 
 /** Tags on something that was just broken may not be visible yet. */
